@@ -20,6 +20,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.connect.data.Decimal;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
@@ -65,6 +66,8 @@ class SqlExactnessIT {
               "paid",
               SchemaBuilder.string().name("io.debezium.time.ZonedTimestamp").optional().build())
           .build();
+
+  private static final String OUTGROWN = "no longer fits the query's columns";
 
   private final String n = "X" + System.nanoTime();
   private SqlServerProcess server;
@@ -130,12 +133,16 @@ class SqlExactnessIT {
                     new Struct(NUMERIC)
                         .put("scale", rate.scale())
                         .put("value", rate.unscaledValue().toByteArray()));
+    send(KEY, new Struct(KEY).put("id", id), schema, row);
+  }
+
+  private void send(Schema keySchema, Struct key, Schema schema, Struct row) throws Exception {
     try (JsonConverter converter = new JsonConverter()) {
       converter.configure(Map.of(), false);
       ProducerRecord<String, String> record =
           new ProducerRecord<>(
               n,
-              new String(converter.fromConnectData(n, KEY, new Struct(KEY).put("id", id)), UTF_8),
+              new String(converter.fromConnectData(n, keySchema, key), UTF_8),
               new String(converter.fromConnectData(n, schema, row), UTF_8));
       record.headers().add("__debezium.context.connectorName", "postgresql".getBytes(UTF_8));
       producer.send(record).get();
@@ -236,7 +243,7 @@ class SqlExactnessIT {
 
     capture(wider.build(), 1, "3.6667", "1");
 
-    server.awaitFailure(n + "_OLD", "has a wider type than the query");
+    server.awaitFailure(n + "_OLD", OUTGROWN);
     client.execute("CREATE TABLE ${n}_NEW AS SELECT id, amount FROM ${n}");
     awaitRows("SELECT amount FROM ${n}_NEW", "[3.6667]");
     client.properties().put("errors.tolerance", "all");
@@ -370,17 +377,7 @@ class SqlExactnessIT {
 
     assertThat(rows(client, query)).containsExactlyInAnyOrder(expected);
     assertThat(rows(client, query + " EMIT CHANGES LIMIT 2")).containsExactly(expected);
-    assertThat(rows(client, "SELECT * FROM ${n}_R")).containsExactly(expected[0]);
-    assertThat(deadLetters("_R"))
-        .singleElement()
-        .asString()
-        .startsWith("{'G':null} {'G':null,'TS':'1970-01-01T00:00:01.000'")
-        .contains("the column `G` of the table's primary key is NULL", "GROUP BY COALESCE");
-    awaitCounter("_R", "skippedRecords", 1);
-    client.execute(
-        "CREATE TABLE ${n}_ALL AS SELECT COALESCE(g, '') AS g, COUNT(*) FROM ${n}_D GROUP BY"
-            + " COALESCE(g, '')");
-    assertThat(rows(client, "SELECT * FROM ${n}_ALL")).containsExactly("[\"a\",1]", "[\"\",1]");
+    assertThat(rows(client, "SELECT * FROM ${n}_R")).containsExactly(expected);
   }
 
   /** Returns the key, the value and the reason of each dead letter of a topic. */
@@ -398,27 +395,160 @@ class SqlExactnessIT {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "GROUP BY g",
-        "GROUP BY g, v",
-        "WINDOW TUMBLING (SIZE 1 DAY) GROUP BY g",
-        "WINDOW SESSION (1 DAY) GROUP BY g"
-      })
-  void theGroupNullIsADeadLetterWithEveryKindOfKey(String grouping) throws Exception {
-    produce("{'v':1}");
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          VALUE_FORMAT = 'AVRO'     | GROUP BY g
+          VALUE_FORMAT = 'PROTOBUF' | GROUP BY g, v
+          VALUE_FORMAT = 'JSON_SR'  | WINDOW TUMBLING (SIZE 1 DAY) GROUP BY g
+          KEY_FORMAT = 'KAFKA'      | WINDOW SESSION (1 DAY) GROUP BY g
+          VALUE_FORMAT = 'JSON'     | GROUP BY g
+          FORMAT = 'JSON'           | GROUP BY g
+          FORMAT = 'DELIMITED'      | GROUP BY g
+          """)
+  void aTableKeepsTheGroupNullWithEveryKindOfKey(String format, String grouping) throws Exception {
+    produce("{'v':1}", "{'g':'','v':1}", "{'g':'null','v':1}", "{'v':1}");
     declare("STREAM", "g STRING, v INT");
     client.properties().put("cache.max.bytes.buffering", "1");
-    client.execute(
-        "CREATE TABLE ${n}_R WITH (VALUE_FORMAT = 'AVRO') AS SELECT g, COUNT(*) AS c FROM ${n}_D "
-            + grouping);
 
-    awaitCounter("_R", "skippedRecords", 1);
-    assertThat(deadLetters("_R"))
-        .singleElement()
-        .asString()
-        .startsWith("{'G':null")
-        .contains("'C':1", "COALESCE");
+    client.execute(
+        "CREATE TABLE ${n}_R WITH (%s) AS SELECT g, COUNT(*) AS c FROM ${n}_D %s"
+            .formatted(format, grouping));
+
+    awaitRows("SELECT g, c FROM ${n}_R", "[null,2]", "[\"\",1]", "[\"null\",1]");
+  }
+
+  @Test
+  void theGroupNullPassesThroughFurtherQueriesAndIsDeleted() throws Exception {
+    declare("TABLE", "id STRING PRIMARY KEY, g INT");
+    client.execute(
+        """
+        INSERT INTO ${n}_D VALUES ('a', NULL), ('b', 0), ('c', NULL);
+        CREATE TABLE ${n}_R AS SELECT g, COUNT(*) AS c FROM ${n}_D GROUP BY g;
+        CREATE TABLE ${n}_COPY AS SELECT * FROM ${n}_R;
+        CREATE TABLE ${n}_ALL AS SELECT 1 AS k, COUNT(g) AS named, SUM(c) AS c FROM ${n}_R GROUP BY 1;
+        CREATE TABLE ${n}_PAIRS AS SELECT a.g, b.c FROM ${n}_R a LEFT JOIN ${n}_COPY b ON a.g = b.g;
+        CREATE STREAM ${n}_S (g INT) WITH (KAFKA_TOPIC = '${n}_S', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+        INSERT INTO ${n}_S VALUES (NULL), (0)\
+        """);
+
+    awaitRows("SELECT * FROM ${n}_COPY", "[null,2]", "[0,1]");
+    awaitRows("SELECT named, c FROM ${n}_ALL", "[1,3]");
+    awaitRows("SELECT * FROM ${n}_PAIRS", "[null,null]", "[0,1]");
+    awaitRows("SELECT r.c FROM ${n}_S s LEFT JOIN ${n}_R r ON s.g = r.g", "[null]", "[1]");
+    client.execute("INSERT INTO ${n}_D VALUES ('a', 0), ('c', 0)");
+    awaitRows("SELECT * FROM ${n}_COPY", "[0,3]");
+  }
+
+  /** Writes a record whose key and value each have one field of the given schema. */
+  private void capture(Schema idType, Object id, Schema type, Object value) throws Exception {
+    Schema key = SchemaBuilder.struct().field("id", idType).build();
+    Schema row = SchemaBuilder.struct().field("v", type).field("w", Schema.INT32_SCHEMA).build();
+    send(key, new Struct(key).put("id", id), row, new Struct(row).put("v", value).put("w", 1));
+  }
+
+  @Test
+  void aNewTypeStopsOnlyTheQueriesThatUseItsColumn() throws Exception {
+    capture(Schema.INT32_SCHEMA, 1, Schema.INT32_SCHEMA, 5);
+    declare("STREAM", "v INT");
+    client.execute(
+        """
+        CREATE STREAM ${n}_S (id INT) WITH (KAFKA_TOPIC = '${n}_S', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+        CREATE TABLE ${n}_V AS SELECT id, v FROM ${n};
+        CREATE TABLE ${n}_W AS SELECT id, w FROM ${n};
+        CREATE STREAM ${n}_LOG AS SELECT v FROM ${n}_D;
+        CREATE STREAM ${n}_J AS SELECT s.id, t.v FROM ${n}_S s JOIN ${n} t ON s.id = t.id\
+        """);
+
+    capture(Schema.INT32_SCHEMA, 2, Schema.STRING_SCHEMA, "five");
+    client.execute("INSERT INTO ${n}_S VALUES (2)");
+
+    for (String sink : List.of("_V", "_LOG", "_J")) {
+      server.awaitFailure(n + sink, OUTGROWN);
+    }
+    awaitRows("SELECT * FROM ${n}_W", "[1,1]", "[2,1]");
+  }
+
+  @Test
+  void aWidenedKeyStopsTheQuery() throws Exception {
+    capture(Schema.INT32_SCHEMA, 1, Schema.INT32_SCHEMA, 5);
+    declare("TABLE", "id INT PRIMARY KEY, w INT");
+    client.execute(
+        "CREATE TABLE ${n}_A AS SELECT id, w FROM ${n}; CREATE TABLE ${n}_B AS SELECT * FROM"
+            + " ${n}_D");
+
+    capture(Schema.INT64_SCHEMA, 1L << 40, Schema.INT32_SCHEMA, 5);
+
+    server.awaitFailure(n + "_A", OUTGROWN);
+    server.awaitFailure(n + "_B", OUTGROWN);
+  }
+
+  @Test
+  void aNewFieldOfThePrimaryKeyStopsTheQuery() throws Exception {
+    capture(1, "1.00", "1");
+    client.execute("CREATE TABLE ${n}_R AS SELECT id, amount FROM ${n}");
+    Schema key =
+        SchemaBuilder.struct()
+            .field("id", Schema.INT32_SCHEMA)
+            .field("shop", Schema.INT32_SCHEMA)
+            .build();
+
+    send(key, new Struct(key).put("id", 1).put("shop", 2), ROW, new Struct(ROW).put("id", 1));
+
+    server.awaitFailure(n + "_R", "its fields are not the key columns");
+  }
+
+  @Test
+  void anUnconstrainedNumberStopsTheQueryOfADeclaredTable() throws Exception {
+    Schema cents = Decimal.builder(2).parameter("connect.decimal.precision", "12").build();
+    capture(Schema.INT32_SCHEMA, 1, cents, new BigDecimal("1.00"));
+    declare("TABLE", "id INT PRIMARY KEY, v DECIMAL(12, 2)");
+    client.execute("CREATE TABLE ${n}_R AS SELECT * FROM ${n}_D");
+
+    capture(
+        Schema.INT32_SCHEMA,
+        1,
+        NUMERIC,
+        new Struct(NUMERIC).put("scale", 3).put("value", new byte[] {1}));
+
+    server.awaitFailure(n + "_R", OUTGROWN);
+  }
+
+  @Test
+  void aDroppedTableCanBeCreatedAgainWithOtherTypes() throws Exception {
+    produce("{'g':'a','v':1}");
+    String create =
+        "CREATE TABLE ${n}_R WITH (VALUE_FORMAT = 'AVRO') AS SELECT %1$s AS k, MAX(%2$s) AS m FROM"
+            + " ${n} GROUP BY %1$s";
+    client.execute(create.formatted("g", "v"));
+    awaitRows("SELECT * FROM ${n}_R", "[\"a\",1]");
+
+    client.execute("DROP TABLE ${n}_R DELETE TOPIC");
+    client.execute(create.formatted("v", "g"));
+
+    awaitRows("SELECT * FROM ${n}_R", "[1,\"a\"]");
+  }
+
+  @Test
+  void anOpenTransactionDelaysAQuery() throws Exception {
+    produce("{'v':1}");
+    client.execute("CREATE STREAM ${n}_R AS SELECT v FROM ${n}");
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", server.bootstrap(), "transactional.id", n);
+    try (var open = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+      open.initTransactions();
+      open.beginTransaction();
+      open.send(new ProducerRecord<>(n, "{}")).get();
+
+      Await.await("the delay grows")
+          .pollInterval(Duration.ofMillis(250))
+          .until(() -> server.query(n + "_R").path("delayMs").asLong() > 3_000);
+      assertThat(server.query(n + "_R").path("lag").asLong()).isPositive();
+      open.commitTransaction();
+    }
+    awaitCounter("_R", "delayMs", 0);
   }
 
   @Test

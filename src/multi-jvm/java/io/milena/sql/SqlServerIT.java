@@ -612,7 +612,7 @@ class SqlServerIT {
     String asString = create.formatted("CAST(v AS STRING)");
 
     client.apply(asString, true);
-    client.execute(create.formatted("v") + "; DROP STREAM s${n} DELETE TOPIC");
+    client.execute(create.formatted("v") + "; DROP STREAM s${n}");
 
     assertThatThrownBy(() -> client.apply(asString, true))
         .hasMessageContainingAll("incompatible", "DELETE /subjects/S" + n + "-value");

@@ -15,6 +15,7 @@ import io.milena.sql.format.SchemaTypes;
 import io.milena.sql.format.TopicInference;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
+import io.milena.sql.kafka.TableCache;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
@@ -54,8 +55,10 @@ final class Definitions {
 
   private final Metastore metastore;
   private final PersistentQueries persistent;
+  private final TableCache tables;
 
-  Definitions(Metastore metastore, PersistentQueries persistent) {
+  Definitions(Metastore metastore, PersistentQueries persistent, TableCache tables) {
+    this.tables = tables;
     this.metastore = metastore;
     this.persistent = persistent;
   }
@@ -97,7 +100,9 @@ final class Definitions {
         Declarations.declare(
             complete, (topic, format, isKey) -> registeredColumns(request, topic, format, isKey));
     Definition definition =
-        sink.definition().withDefaults(foundOptions(request, sink.definition()));
+        sink.definition()
+            .withDefaults(foundOptions(request, sink.definition()))
+            .withDefaults(keyOptions(request, sink.definition()));
     if (existing != null && !writers(request, existing.definition()).isEmpty()) {
       throw new SqlException(
           create.position(), "A query writes to " + create.name() + ".", "TERMINATE it first.");
@@ -123,10 +128,7 @@ final class Definitions {
     return created(request, label(definition), null);
   }
 
-  /**
-   * Returns what the records of a declared stream or table imply for the formats of the results of
-   * its queries.
-   */
+  /** Returns what the records of a declared stream or table imply for its queries. */
   private static Map<String, String> foundOptions(Request request, Definition declared) {
     Cluster cluster = request.cluster();
     return cluster
@@ -138,6 +140,15 @@ final class Definitions {
             TopicInference.optionsFor(
                 declared, cluster.sample(topic, DECLARED_SAMPLE_RECORDS), cluster.schemas()))
         .orElse(Map.of());
+  }
+
+  /** Lets a declaration read the group NULL that a query writes to its topic. */
+  private static Map<String, String> keyOptions(Request request, Definition declared) {
+    return request.stored().sources().values().stream()
+            .map(StoredSource::definition)
+            .anyMatch(other -> other.topic().equals(declared.topic()) && other.hasNullableKey())
+        ? Map.of(Definition.NULLABLE_KEY, "true")
+        : Map.of();
   }
 
   /** Returns whether an earlier statement of a dry run would have created a topic. */
@@ -605,15 +616,27 @@ final class Definitions {
     if (deletesTopic) {
       request.cluster().delete(definition.topic());
     }
+    tables.evict(definition);
     metastore.putSource(definition.name(), null);
     return Entities.status(
         request,
         "%s dropped. Topic '%s' %s."
-            .formatted(
-                label(definition),
-                definition.topic(),
-                drop.deleteTopic() ? "was deleted" : "remains"),
+                .formatted(
+                    label(definition),
+                    definition.topic(),
+                    drop.deleteTopic() ? "was deleted" : "remains")
+            + (drop.deleteTopic() ? deleteSubjects(request, definition) : ""),
         null);
+  }
+
+  /** Returns a sentence if the subjects remain, as they do while another schema refers to them. */
+  private static String deleteSubjects(Request request, Definition definition) {
+    try {
+      request.cluster().deleteSubjects(definition);
+      return "";
+    } catch (StatementException failure) {
+      return " Its schemas remain. " + failure.getMessage();
+    }
   }
 
   /** Checks that a source's topic may be deleted, and returns whether it exists. */

@@ -56,7 +56,7 @@ public final class Engine implements AutoCloseable {
     this.persistent =
         new PersistentQueries(flink, metastore, tables, users, serverId, checkpoints, onFatalError);
     this.queries = new ClientQueries(flink, tables, persistent);
-    this.definitions = new Definitions(metastore, persistent);
+    this.definitions = new Definitions(metastore, persistent, tables);
     this.descriptions = new Descriptions(tables, persistent);
   }
 

@@ -82,6 +82,7 @@ final class QueryRun {
   private final EmbeddedFlink flink;
   private final TableCache tables;
   private final TableWriters writers;
+  private final OpenTransactions transactions = new OpenTransactions();
   private volatile StoredQuery query;
   private volatile @Nullable RunningJob job;
   private volatile QueryStatus.@Nullable Failure failure;
@@ -473,13 +474,15 @@ final class QueryRun {
       if (!committed.positions().isEmpty()) {
         // This fails quietly without a permission, whereas a request for offsets logs an error.
         query.topicIds().keySet().forEach(topic -> cluster.require(topic, AclOperation.READ));
+        Map<TopicPartition, Long> written = cluster.highWatermarks(committed.partitions());
         Map<TopicPartition, Long> ends = cluster.endOffsets(committed.partitions());
-        lag = committed.unfetched(ends);
+        lag = Math.max(committed.unfetched(ends), committed.unfetched(written));
         delayMs = delayMs(committed.behind(ends), cluster);
         if (read.unfetched(ends) == 0) {
           // Whatever their timestamps are, the records were read after the last checkpoint.
           delayMs = Math.min(delayMs, checkpointAgeMs().orElse(delayMs));
         }
+        delayMs = Math.max(delayMs, transactions.waitMs(ends, written, System.nanoTime()));
       }
     } catch (StatementException | KafkaException _) {
       // The query reports the same problem as its failure.

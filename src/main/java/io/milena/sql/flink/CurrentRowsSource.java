@@ -156,6 +156,7 @@ record CurrentRowsSource(Scan scan, Rows rows, String jobId)
         awaitWriters(job);
         table.refresh();
         refreshedAfter = fetches;
+        job.requireFit(definition.topic(), table.outgrownKey());
         reportUnreachableRows(table);
       }
       long time = hasTime ? key.getLong(columns.length) : Long.MAX_VALUE;
@@ -176,6 +177,7 @@ record CurrentRowsSource(Scan scan, Rows rows, String jobId)
           Defect defect = MaterializedTable.defect(row);
           String reason = defect == null ? null : defect.reasonFor(used);
           if (defect != null && reason != null) {
+            requireNonNull(job).requireFit(definition.topic(), defect.outgrownFor(used));
             throw new InvalidPayloadException(
                 "it matches offset %d of partition %d of topic '%s': %s"
                     .formatted(
@@ -210,6 +212,7 @@ record CurrentRowsSource(Scan scan, Rows rows, String jobId)
       for (Defect defect : reported) {
         String reason = defect.reasonFor(looked);
         if (reason != null && !earlier.contains(defect)) {
+          requireNonNull(job).requireFit(definition.topic(), defect.outgrownFor(looked));
           requireNonNull(job).skipped().add(defect.record(), reason);
         }
       }

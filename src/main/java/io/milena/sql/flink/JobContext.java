@@ -157,6 +157,20 @@ public final class JobContext implements Rejections {
     }
   }
 
+  /**
+   * Fails a continuous query whose columns are outdated, because it would drop valid records and
+   * delete their rows. A one-shot query fails for any record that it skips.
+   *
+   * @param outgrown why a valid record of the topic does not fit, or null if it does
+   */
+  void requireFit(String topic, @Nullable String outgrown) {
+    if (outgrown != null && !makesErrorsNull() && translation.mode() != Mode.ONE_SHOT) {
+      throw new StatementException(
+          "The schema of topic '%s' has changed, and a record no longer fits the query's columns (%s). Create the query again under a new name, and let its sinks write to empty targets. If the source is declared, declare it with the new types first."
+              .formatted(topic, outgrown));
+    }
+  }
+
   @Override
   public void onExpired(ComputedRow row) {
     late.add(asRecord(row), "its window was closed while its partition was idle");

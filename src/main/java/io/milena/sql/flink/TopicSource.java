@@ -2,18 +2,23 @@ package io.milena.sql.flink;
 
 import static java.util.Objects.requireNonNull;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.bridge.CurrentRow;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Types;
 import io.milena.sql.format.Defect;
+import io.milena.sql.format.JsonStyle;
+import io.milena.sql.format.JsonValues;
+import io.milena.sql.format.OutgrownKeyException;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.SkippedRecords;
-import io.milena.sql.kafka.StatementException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
+import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.state.StreamTimes;
 import java.time.Duration;
@@ -41,6 +46,7 @@ import org.apache.flink.table.connector.source.ScanTableSource;
 import org.apache.flink.table.connector.source.abilities.SupportsSourceWatermark;
 import org.apache.flink.table.data.GenericRowData;
 import org.apache.flink.table.data.RowData;
+import org.apache.flink.table.data.StringData;
 import org.apache.flink.table.data.TimestampData;
 import org.apache.flink.table.types.DataType;
 import org.apache.flink.types.RowKind;
@@ -55,19 +61,33 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
 
   private static final Duration PARTITION_DISCOVERY_INTERVAL = Duration.ofSeconds(30);
 
+  /**
+   * The name of a last column with the key as JSON, because Flink's primary keys cannot be NULL.
+   */
+  private static final String KEY_TEXT = "$key";
+
+  private static boolean hasKeyText(Scan scan) {
+    return scan.kind() == Scan.Kind.CHANGELOG && scan.definition().hasNullableKey();
+  }
+
   /** Returns the schema of any kind of scan. */
   static Schema schema(Scan scan, FlinkValues flink) {
     List<Column> columns = scan.definition().scannedColumns();
     List<String> key =
-        scan.kind() == Scan.Kind.CHANGELOG
-            ? Arrays.stream(RowCodec.identityIndexes(scan.definition()))
-                .mapToObj(Scan::column)
-                .toList()
-            : List.of();
+        hasKeyText(scan)
+            ? List.of(KEY_TEXT)
+            : scan.kind() == Scan.Kind.CHANGELOG
+                ? Arrays.stream(RowCodec.identityIndexes(scan.definition()))
+                    .mapToObj(Scan::column)
+                    .toList()
+                : List.of();
     Schema.Builder schema = Schema.newBuilder();
     for (int i = 0; i < columns.size(); i++) {
       DataType type = flink.type(columns.get(i).type());
       schema.column(Scan.column(i), key.contains(Scan.column(i)) ? type.notNull() : type);
+    }
+    if (hasKeyText(scan)) {
+      schema.column(KEY_TEXT, DataTypes.STRING().notNull());
     }
     if (!key.isEmpty()) {
       schema.primaryKeyNamed("key", key);
@@ -101,6 +121,9 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
     }
     if (scan.selection() != null) {
       fields.addAll(List.of(DataTypes.BIGINT(), DataTypes.INT()));
+    }
+    if (hasKeyText(scan)) {
+      fields.add(DataTypes.STRING());
     }
     TypeInformation<RowData> type =
         context.createTypeInformation(DataTypes.ROW(fields.toArray(DataType[]::new)));
@@ -190,6 +213,11 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
     private final TypeInformation<RowData> type;
     private final Rows rows;
     private final int rowtime;
+    private final int[] keyIndexes;
+
+    /** The type of the column {@link #KEY_TEXT}'s source, or null if the scan lacks it. */
+    private final SqlType.@Nullable Struct keyType;
+
     private transient @Nullable JobContext job;
     private transient @Nullable RowCodec codec;
     private transient @Nullable StreamTimes streamTimes;
@@ -206,6 +234,11 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       this.selection = scan.selection();
       this.type = type;
       this.rows = rows;
+      this.keyIndexes = RowCodec.identityIndexes(scan.definition());
+      this.keyType =
+          hasKeyText(scan)
+              ? Types.tuple(Arrays.stream(keyIndexes).mapToObj(rows.types()::get).toList())
+              : null;
       this.rowtime = scan.definition().scannedColumns().indexOf(Column.ROWTIME);
     }
 
@@ -242,7 +275,10 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       RowCodec.Decoded decoded;
       try {
         decoded = requireNonNull(codec).decode(record);
-      } catch (InvalidPayloadException invalid) {
+      } catch (InvalidPayloadException | OutgrownKeyException invalid) {
+        if (invalid instanceof OutgrownKeyException) {
+          requireNonNull(job).requireFit(record.topic(), invalid.getMessage());
+        }
         skipped.add(record, String.valueOf(invalid.getMessage()));
         return null;
       }
@@ -251,13 +287,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       if (defect == null || reason == null) {
         return decoded;
       }
-      String outgrown = defect.outgrownFor(scan.used());
-      if (isChangelog && outgrown != null && !requireNonNull(job).makesErrorsNull()) {
-        // The record is valid and the query is outdated, so continuing would delete valid rows.
-        throw new StatementException(
-            "The schema of topic '%s' has a wider type than the query (%s). Create the query again under a new name, and let its sinks write to empty targets. If the table is declared, declare it with the wider type first."
-                .formatted(record.topic(), outgrown));
-      }
+      requireNonNull(job).requireFit(record.topic(), defect.outgrownFor(scan.used()));
       skipped.add(record, reason);
       return isChangelog ? new RowCodec.Decoded(decoded.row(), true, true, null) : null;
     }
@@ -300,7 +330,9 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
 
     private RowData toFlink(ConsumerRecord<byte[], byte[]> record, RowCodec.Decoded decoded) {
       GenericRowData row =
-          rows.toFlink(decoded.row(), (hasEventTime ? 1 : 0) + (selection == null ? 0 : 2));
+          rows.toFlink(
+              decoded.row(),
+              (hasEventTime ? 1 : 0) + (selection == null ? 0 : 2) + (keyType == null ? 0 : 1));
       int next = rows.types().size();
       if (hasEventTime) {
         row.setField(next++, TimestampData.fromEpochMillis(row.getLong(rowtime)));
@@ -310,6 +342,12 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
         row.setField(
             next,
             (decoded.hasKey() ? 0 : Scan.NO_KEY) + (decoded.isTombstone() ? Scan.NO_VALUE : 0));
+      }
+      if (keyType != null) {
+        JsonNode key =
+            JsonValues.toJson(
+                RowCodec.select(decoded.row(), keyIndexes), keyType, JsonStyle.RESULT);
+        row.setField(next, StringData.fromString(JsonValues.toText(key)));
       }
       if (isChangelog) {
         row.setRowKind(decoded.isTombstone() ? RowKind.DELETE : RowKind.UPDATE_AFTER);

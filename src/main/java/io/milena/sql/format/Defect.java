@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  *     invalid
  * @param ofColumns the reasons by the position of the scanned column, or by {@link
  *     Scan#OTHER_FIELDS}
- * @param outgrown the invalid columns to which the record's schema gives a wider type
+ * @param outgrown the invalid columns whose values are valid in the record's newer schema
  */
 public record Defect(
     ConsumerRecord<byte[], byte[]> record,
     @Nullable String ofRecord,
     Map<Integer, String> ofColumns,
     Set<Integer> outgrown) {
-  /** Returns the reason for a used column that is narrower than the record's schema, or null. */
+  /** Returns the reason for a used column that the record's schema has outgrown, or null. */
   public @Nullable String outgrownFor(Set<Integer> used) {
     return outgrown.stream()
         .filter(used::contains)

@@ -7,6 +7,7 @@ import io.milena.schema.data.InvalidValue;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
+import io.milena.sql.model.Format;
 import io.milena.sql.model.Names;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimestampColumn;
@@ -59,6 +60,9 @@ public final class RowCodec {
   /** The window that follows each key, or null if there is none or it is in the key's fields. */
   private final @Nullable Window appendedWindow;
 
+  /** Encodes NULL if a key is only the value of its column, because compaction needs a key. */
+  private final byte @Nullable [] nullKey;
+
   /** The invalid columns of the record that is being decoded. */
   private final Map<Integer, String> invalidColumns = new TreeMap<>();
 
@@ -73,6 +77,10 @@ public final class RowCodec {
     this.definition = definition;
     this.keys = Layout.of(definition, true).codec(schemas);
     this.values = requireNonNull(Layout.of(definition, false).codec(schemas));
+    this.nullKey =
+        !definition.hasNullableKey()
+            ? null
+            : definition.keyFormat() == Format.JSON ? Utils.utf8("null") : new byte[] {0};
     boolean hasWindowFields = Layout.hasWindowFields(definition);
     this.appendedWindow = hasWindowFields ? null : definition.window();
     this.keyIndexes =
@@ -146,6 +154,7 @@ public final class RowCodec {
    *
    * @throws InvalidPayloadException if the key of a table or a window is invalid. Anything else is
    *     a {@link Defect}
+   * @throws OutgrownKeyException if that key is valid, but its schema has changed
    */
   public Decoded decode(ConsumerRecord<byte[], byte[]> record) {
     Header[] headers = record.headers().toArray();
@@ -154,7 +163,9 @@ public final class RowCodec {
     outgrownColumns.clear();
     boolean hasKey = record.key() != null && decodeKey(record.key(), headers, row);
     if (definition.kind() == Definition.Kind.TABLE || definition.window() != null) {
-      if (!hasKey || !invalidColumns.isEmpty()) {
+      if (!outgrownColumns.isEmpty()) {
+        throw new OutgrownKeyException(invalidColumns.values().iterator().next());
+      } else if (!hasKey || !invalidColumns.isEmpty()) {
         throw new InvalidPayloadException(
             hasKey
                 ? invalidColumns.values().iterator().next()
@@ -208,6 +219,9 @@ public final class RowCodec {
   }
 
   private void requireCompleteKey(List<?> row, String remedy) {
+    if (definition.hasNullableKey()) {
+      return;
+    }
     for (int index : keyIndexes) {
       if (definition.kind() == Definition.Kind.TABLE && row.get(index) == null) {
         throw new InvalidPayloadException(
@@ -220,7 +234,9 @@ public final class RowCodec {
   private boolean decodeKey(byte[] key, Header[] headers, @Nullable Object[] row) {
     byte[] data = appendedWindow == null ? key : removeWindow(key, appendedWindow, row);
     try {
-      return keys == null || decode(keys, "key", data, headers, keyIndexes, row);
+      return keys == null
+          || Arrays.equals(data, nullKey)
+          || decode(keys, "key", data, headers, keyIndexes, row);
     } catch (InvalidPayloadException invalid) {
       Arrays.stream(keyIndexes)
           .forEach(index -> invalidColumns.put(index, String.valueOf(invalid.getMessage())));
@@ -265,8 +281,8 @@ public final class RowCodec {
         invalidColumns.put(indexes[i], "invalid " + part + ": " + reason);
       } else if (fields.get(i) instanceof OutgrownValue(String reason, SqlType written)) {
         invalidColumns.put(indexes[i], "invalid " + part + ": " + reason);
-        // A user who declares a limit for numbers that have none has chosen to reject the others.
-        if (written != SqlType.Primitive.DECIMAL || Layout.of(definition, false).isInferred()) {
+        String column = definition.writtenColumns().get(indexes[i]).name();
+        if (!definition.formatOptions().containsKey(OutgrownValue.knownOption(column, written))) {
           outgrownColumns.add(indexes[i]);
         }
       } else {
@@ -312,10 +328,8 @@ public final class RowCodec {
    * Like {@link #encode(List, boolean)}, but omits the key columns unless {@code hasKey} is set.
    */
   public ProducerRecord<byte[], byte[]> encode(List<?> row, boolean hasKey, boolean isTombstone) {
-    requireCompleteKey(
-        row,
-        ", which a table cannot store: give it a value, as with GROUP BY COALESCE(column, value)");
-    byte[] key = keys == null || !hasKey ? null : keys.encode(select(row, keyIndexes));
+    requireCompleteKey(row, ", which this table cannot store: give it a value with COALESCE");
+    byte[] key = keys == null || !hasKey ? null : encodeKey(keys, row);
     Window window = appendedWindow;
     Long timestamp = (Long) row.get(rowtimeIndex);
     if (timestamp != null && timestamp < 0) {
@@ -327,6 +341,15 @@ public final class RowCodec {
         timestamp,
         window == null ? key : appendWindow(key == null ? new byte[0] : key, window, row),
         isTombstone ? null : values.encode(select(row, valueIndexes)));
+  }
+
+  private byte @Nullable [] encodeKey(FieldsCodec codec, List<?> row) {
+    byte[] key = codec.encode(select(row, keyIndexes));
+    if (key != null && Arrays.equals(key, nullKey)) {
+      throw new InvalidPayloadException(
+          "its key is the one that represents NULL: create the table with KEY_FORMAT = 'JSON'");
+    }
+    return key == null ? nullKey : key;
   }
 
   private byte[] appendWindow(byte[] key, Window window, List<?> row) {

@@ -72,15 +72,10 @@ final class StructReader implements TypedReader {
 
   private Object rejected(SqlType.Field column, List<?> row, String reason) {
     Field source = find(column.name()).orElse(null);
-    if (source != null
-        && column.type().isNumeric()
-        && row.get(written.indexOf(source.name())) instanceof Number) {
-      SqlType wider = SchemaTypes.of(source.type());
-      if (wider.isNumeric() && !wider.equals(column.type())) {
-        return new OutgrownValue(reason, wider);
-      }
-    }
-    return new InvalidValue(reason);
+    return source == null
+        ? new InvalidValue(reason)
+        : OutgrownValue.orInvalid(
+            reason, row.get(written.indexOf(source.name())), source.type(), column.type());
   }
 
   private Function<List<?>, @Nullable Object> reader(SqlType.Field field) {

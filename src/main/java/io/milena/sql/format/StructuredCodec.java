@@ -16,6 +16,7 @@ import io.milena.sql.model.Format;
 import io.milena.sql.model.SqlType;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -147,12 +148,14 @@ final class StructuredCodec implements FieldsCodec {
         return value -> ((List<?>) requireNonNull(row.convert(value))).getFirst();
       } else if (isKeyOfOneField(written)) {
         TypedReader field =
-            TypedReader.of(
-                ((Shape.Struct) written.shape()).fields().getFirst().type(),
-                layout.type(),
-                List::of,
-                -1);
+            onlyColumn(((Shape.Struct) written.shape()).fields().getFirst().type(), List::of);
         return key -> field.read(((List<?>) key).getFirst());
+      } else if (hasOtherKeyFields(written)) {
+        OutgrownValue value =
+            new OutgrownValue("its fields are not the key columns", SchemaTypes.of(written));
+        return _ -> Collections.nCopies(layout.columns().size(), value);
+      } else if (!layout.isWrapped() && layout.path().isEmpty()) {
+        return onlyColumn(written, known);
       }
       return TypedReader.of(written, layout.outerType(), known, layout.columnDepth());
     } catch (InvalidPayloadException mismatch) {
@@ -160,6 +163,34 @@ final class StructuredCodec implements FieldsCodec {
         throw mismatch;
       };
     }
+  }
+
+  private TypedReader onlyColumn(DataType written, Supplier<List<DataType>> known) {
+    TypedReader reader = TypedReader.of(written, layout.type(), known, -1);
+    return value -> {
+      try {
+        return reader.convert(value);
+      } catch (InvalidPayloadException invalid) {
+        if (OutgrownValue.orInvalid(
+                String.valueOf(invalid.getMessage()), value, written, layout.type())
+            instanceof OutgrownValue outgrown) {
+          return outgrown;
+        }
+        throw invalid;
+      }
+    };
+  }
+
+  /**
+   * Rows whose keys differ only in a new field of a captured primary key would replace each other.
+   */
+  private boolean hasOtherKeyFields(DataType written) {
+    return layout.isKey()
+        && layout.isInferred()
+        && layout.isWrapped()
+        && layout.path().isEmpty()
+        && written.shape() instanceof Shape.Struct key
+        && key.fields().size() > layout.columns().size();
   }
 
   /**

@@ -17,6 +17,7 @@ import io.milena.schema.type.ExactJson;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Format;
+import io.milena.sql.model.Names;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import java.nio.ByteBuffer;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -116,14 +118,15 @@ public final class TopicInference {
   }
 
   /**
-   * Returns the format options that the results of a declared stream or table inherit from its
-   * records.
+   * Returns the format options that the existing records and schemas imply for a declared stream or
+   * table.
    */
   public static Map<String, String> optionsFor(
       Definition declared, List<ConsumerRecord<byte[], byte[]>> sample, SchemaLookup schemas) {
     TopicInference inference = new TopicInference(declared.topic(), sample, schemas);
     try {
       var _ = declared.valueFormat().hasSchema() ? inference.shape(false) : inference.json(false);
+      inference.addKnownTypes(declared.columns(), declared.valueFormat());
     } catch (InvalidPayloadException _) {
       return Map.of();
     }
@@ -150,6 +153,7 @@ public final class TopicInference {
     }
     addValue(isDebezium ? value.inside("after") : value);
     add(HEADERS_COLUMN);
+    addKnownTypes(columns, value.format());
     return new Definition(
         topic,
         key != null && (isCompacted || isCaptured) ? Definition.Kind.TABLE : Definition.Kind.STREAM,
@@ -160,6 +164,58 @@ public final class TopicInference {
         options,
         null,
         null);
+  }
+
+  /** Records the fields to which an existing schema gives another type than their column has. */
+  private void addKnownTypes(List<Column> all, Format format) {
+    List<Column> values =
+        all.stream().filter(column -> column.role() == Column.Role.VALUE).toList();
+    for (SqlType type : knownTypes(format)) {
+      Shape value = new Shape(format, type, List.of());
+      List<SqlType.Field> fields = new ArrayList<>(value.fields());
+      fields.addAll(value.has("after") ? value.inside("after").fields() : List.of());
+      for (Column column : values) {
+        Stream.concat(
+                fields.stream()
+                    .filter(field -> Names.folded(field.name()).equals(Names.folded(column.name())))
+                    .map(SqlType.Field::type),
+                Stream.of(type).filter(_ -> values.size() == 1 && value.fields().isEmpty()))
+            .filter(written -> !written.equals(column.type()))
+            .forEach(
+                written -> options.put(OutgrownValue.knownOption(column.name(), written), "true"));
+      }
+    }
+  }
+
+  /** Returns the types of the registered versions, or of the oldest and the newest envelopes. */
+  private List<SqlType> knownTypes(Format format) {
+    List<Supplier<DataType>> versions = new ArrayList<>();
+    if (format.hasSchema()) {
+      List<Envelope> envelopes = envelopes(false);
+      schemas
+          .versions(topic, false)
+          .forEach(version ->
+              versions.add(() -> SchemaLookup.values(version, message(version, envelopes)).type()));
+    } else {
+      List<byte[]> data = data(false);
+      Stream.of(data, data.reversed())
+          .flatMap(each -> each.stream().limit(ENVELOPES_EXAMINED))
+          .map(StructuredCodec::envelope)
+          .filter(Objects::nonNull)
+          .map(envelope -> envelope.path("schema"))
+          .filter(schema -> schema.has("type"))
+          .distinct()
+          .forEach(schema -> versions.add(() -> ConnectJson.type(schema)));
+    }
+    List<SqlType> types = new ArrayList<>();
+    for (Supplier<DataType> version : versions) {
+      try {
+        types.add(SchemaTypes.of(version.get()));
+      } catch (InvalidPayloadException _) {
+        // The records with this schema are invalid as a whole.
+      }
+    }
+    return types;
   }
 
   private boolean hasCaptureHeader() {

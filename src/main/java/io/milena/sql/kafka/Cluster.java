@@ -6,6 +6,7 @@ import io.milena.common.budget.RecordLimits;
 import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PrivateClient;
 import io.milena.sql.format.SchemaLookup;
+import io.milena.sql.model.Definition;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -82,7 +83,7 @@ public final class Cluster implements AutoCloseable {
   private final Supplier<PrivateClient> client;
   private final Admin admin;
   private final Producer<byte[], byte[]> producer;
-  private final SchemaLookup schemas;
+  private final RegistrySchemas schemas;
   private final DeadLetters deadLetters;
 
   /** The topics that this object has created, with the time by which all nodes know them. */
@@ -324,6 +325,16 @@ public final class Cluster implements AutoCloseable {
     var _ =
         StatementException.await(
             admin.deleteTopics(List.of(name)).all(), "delete topic '" + name + "'");
+  }
+
+  /** Deletes the subjects of those parts of a definition whose formats have schemas. */
+  public void deleteSubjects(Definition definition) {
+    if (definition.keyFormat().hasSchema()) {
+      schemas.delete(definition.topic(), true);
+    }
+    if (definition.valueFormat().hasSchema()) {
+      schemas.delete(definition.topic(), false);
+    }
   }
 
   /** Returns the configuration of a topic, which is empty if the user may not see it. */

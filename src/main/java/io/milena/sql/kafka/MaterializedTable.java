@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.format.Defect;
+import io.milena.sql.format.OutgrownKeyException;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
@@ -89,6 +90,7 @@ public final class MaterializedTable implements AutoCloseable {
   private @Nullable TableHistory history;
   private long historyBytes;
   private long defects;
+  private @Nullable String outgrownKey;
   private long bytes;
 
   /**
@@ -166,7 +168,10 @@ public final class MaterializedTable implements AutoCloseable {
         defects++;
       }
       replace(key, decoded.isTombstone() ? null : new Row(values, size));
-    } catch (InvalidPayloadException invalid) {
+    } catch (InvalidPayloadException | OutgrownKeyException invalid) {
+      if (invalid instanceof OutgrownKeyException) {
+        outgrownKey = invalid.getMessage();
+      }
       if (record.offset() >= reported.getOrDefault(partition, 0L)) {
         skipped.add(record, String.valueOf(invalid.getMessage()));
       }
@@ -225,6 +230,11 @@ public final class MaterializedTable implements AutoCloseable {
   /** Returns a number that increases with each row that has a {@link #defect}. */
   public synchronized long defects() {
     return defects;
+  }
+
+  /** Returns why a key that is valid in its schema has not fit the key columns, or null. */
+  public synchronized @Nullable String outgrownKey() {
+    return outgrownKey;
   }
 
   /** Returns all rows, in the order in which their keys first appeared. */

@@ -67,6 +67,13 @@ public final class RegistrySchemas implements SchemaLookup {
     }
   }
 
+  /** Deletes the subject of a topic's keys or values if it exists. Its schemas keep their IDs. */
+  void delete(String topic, boolean isKey) {
+    if (latest(topic, isKey).isPresent()) {
+      var _ = call(() -> registry.delete(topic + (isKey ? "-key" : "-value"), null, false));
+    }
+  }
+
   private static SchemaContent content(String type, String text) {
     return new SchemaContent(type, text, List.of(), null, null);
   }
@@ -76,7 +83,7 @@ public final class RegistrySchemas implements SchemaLookup {
     return switch (failure.code()) {
       case RegistryException.INCOMPATIBLE ->
           new InvalidPayloadException(
-              "%s. If no record needs the earlier schemas, as after DROP ... DELETE TOPIC, delete them with DELETE /subjects/%s-%s on a node's HTTP port"
+              "%s. If no record needs the earlier schemas, delete them with DELETE /subjects/%s-%s on a node's HTTP port"
                   .formatted(failure.getMessage(), topic, isKey ? "key" : "value"));
       case RegistryException.INVALID_SCHEMA ->
           new InvalidPayloadException(String.valueOf(failure.getMessage()));

@@ -27,6 +27,7 @@ public final class TableCache {
     final MaterializedTable table;
     int leases;
     long releasedNanos;
+    boolean isDropped;
 
     Entry(MaterializedTable table) {
       this.table = table;
@@ -53,6 +54,9 @@ public final class TableCache {
       synchronized (TableCache.this) {
         entry.leases--;
         entry.releasedNanos = System.nanoTime();
+        if (entry.isDropped) {
+          evict(IDLE_MAX);
+        }
       }
     }
   }
@@ -101,10 +105,17 @@ public final class TableCache {
     bytes.addAndGet(growth);
   }
 
+  /** Frees the copies of a dropped table, or else lets the queries that still use them do so. */
+  public synchronized void evict(Definition dropped) {
+    entries.forEach((key, entry) -> entry.isDropped |= key.definition().equals(dropped));
+    evict(IDLE_MAX);
+  }
+
   private synchronized void evict(Duration idle) {
     for (Iterator<Entry> all = entries.values().iterator(); all.hasNext(); ) {
       Entry entry = all.next();
-      if (entry.leases == 0 && System.nanoTime() - entry.releasedNanos >= idle.toNanos()) {
+      if (entry.leases == 0
+          && (entry.isDropped || System.nanoTime() - entry.releasedNanos >= idle.toNanos())) {
         all.remove();
         entry.table.close();
       }

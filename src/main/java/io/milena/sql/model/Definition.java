@@ -52,6 +52,14 @@ public record Definition(
    */
   public static final String FOUND_CONNECT_SCHEMA = "VALUE_CONNECT_SCHEMA_FOUND";
 
+  /** The prefix of the format options that name the earlier types of a column's field. */
+  public static final String KNOWN_TYPE = "KNOWN_TYPE ";
+
+  /**
+   * The format option whose presence means that a key column can be NULL, as that of a group can.
+   */
+  public static final String NULLABLE_KEY = "NULLABLE_KEY";
+
   public Definition {
     columns = List.copyOf(columns);
     formatOptions = Map.copyOf(formatOptions);
@@ -71,6 +79,11 @@ public record Definition(
     all.putAll(formatOptions);
     return new Definition(
         name, kind, topic, columns, keyFormat, valueFormat, all, timestamp, window);
+  }
+
+  /** Returns whether {@link #NULLABLE_KEY} is set. */
+  public boolean hasNullableKey() {
+    return formatOptions.containsKey(NULLABLE_KEY);
   }
 
   /** Returns the columns with the given role. */

@@ -10,8 +10,11 @@ public enum PlanVersion {
    * collecting functions keep 1000 values, and a continuous query drops the group NULL.
    */
   V2,
-  V3;
+
+  /** A table cannot store the group NULL, whose updates are dead letters. */
+  V3,
+  V4;
 
   /** The version of new queries. */
-  public static final PlanVersion LATEST = V3;
+  public static final PlanVersion LATEST = V4;
 }

@@ -175,6 +175,7 @@ final class Aggregation {
       grouping.byWindow(window, query.emit(), bounds);
     }
     plan.markStateful(input);
+    plan.markGroups();
     Slot rowtime = stage.compute(Column.ROWTIME.name(), Operators.field(updates, 0));
     return new Relation(
         stage, Definition.Kind.TABLE, output().fields(), keys, bounds, Relation.Time.of(rowtime));

@@ -167,13 +167,13 @@ public final class Declarations {
       List<Column> columns,
       Definition source,
       @Nullable Window window,
-      PlanVersion version) {
+      Plan plan) {
     WithClause with = new WithClause(statement.position(), statement.properties());
     if (with.window() != null) {
       throw with.error("WINDOW_TYPE", "is determined by the query.", "Remove it.");
     }
     String name = statement.name().name();
-    boolean suitsSinks = version != PlanVersion.V2;
+    boolean suitsSinks = plan.version() != PlanVersion.V2;
     Format valueFormat =
         requireNonNullElse(
             with.format("VALUE_FORMAT"),
@@ -200,6 +200,9 @@ public final class Declarations {
               && Boolean.parseBoolean(source.formatOptions().get(Definition.WRAP_KEY)))) {
         options.put(Definition.WRAP_KEY, "true");
       }
+    }
+    if (statement.kind() == Definition.Kind.TABLE && plan.storesNullKeys()) {
+      options.put(Definition.NULLABLE_KEY, "true");
     }
     options.putAll(with.formatOptions());
     String topic = requireNonNullElse(with.text("KAFKA_TOPIC"), name);

@@ -91,6 +91,9 @@ final class Join {
     if (isTable && clause.type() != JoinType.INNER) {
       plan.markOuterJoin();
     }
+    if (isTable && clause.type() == JoinType.FULL) {
+      plan.markFullJoin();
+    }
     Definition.Kind kind = isTable ? Definition.Kind.TABLE : Definition.Kind.STREAM;
     return new Relation(stage, kind, fields(keys, bounds, time), keys, bounds, time);
   }

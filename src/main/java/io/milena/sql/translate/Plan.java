@@ -57,6 +57,8 @@ final class Plan {
   private final Origins origins = new Origins();
 
   private boolean selectsAll;
+  private boolean hasGroups;
+  private boolean hasFullJoin;
   private int slots;
   private int routineNumbers;
   private boolean stateful;
@@ -231,6 +233,25 @@ final class Plan {
   /** Records the key columns of a table that an outer join can leave NULL. */
   void markNullable(List<Slot> keys) {
     nullableKeys.addAll(keys);
+  }
+
+  /** Records that some rows have the key of a group, which can be NULL. */
+  void markGroups() {
+    hasGroups = true;
+  }
+
+  /**
+   * Records a FULL join of tables, in which the NULL keys of both sides would have the same row.
+   */
+  void markFullJoin() {
+    hasFullJoin = true;
+  }
+
+  /** Returns whether the table that the query writes keeps a row whose key has a NULL. */
+  boolean storesNullKeys() {
+    return version.compareTo(PlanVersion.V4) >= 0
+        && !hasFullJoin
+        && (hasGroups || scans.stream().anyMatch(scan -> scan.definition().hasNullableKey()));
   }
 
   boolean isNullableKey(Slot key) {

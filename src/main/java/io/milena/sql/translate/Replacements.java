@@ -4,6 +4,8 @@ import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 
 /** The rules for {@code CREATE OR REPLACE ... AS}. */
@@ -27,7 +29,7 @@ public final class Replacements {
     }
     if (old.keyFormat() != replacement.keyFormat()
         || old.valueFormat() != replacement.valueFormat()
-        || !old.formatOptions().equals(replacement.formatOptions())) {
+        || !writeOptions(old).equals(writeOptions(replacement))) {
       throw rejection(old, "its format", position);
     }
     var before = old.columns(Column.Role.VALUE);
@@ -38,6 +40,15 @@ public final class Replacements {
             old, "the name, type or position of its column " + before.get(i).name(), position);
       }
     }
+  }
+
+  private static Map<String, String> writeOptions(Definition definition) {
+    Map<String, String> options = new HashMap<>(definition.formatOptions());
+    options
+        .keySet()
+        .removeIf(
+            name -> name.startsWith(Definition.KNOWN_TYPE) || name.equals(Definition.NULLABLE_KEY));
+    return options;
   }
 
   private static SqlException rejection(Definition old, String change, Position position) {

@@ -162,7 +162,7 @@ public final class Translator {
             columns,
             planner.firstSource().definition(),
             bounds == null ? null : bounds.window(),
-            plan.version());
+            plan);
     return toSink(sink, items.stream().map(Item::term).toList(), sink.definition().timestamp());
   }
 
