@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ServerLogCheck.class)
 class DialectIT {
   private static final Pattern STEP =
-      Pattern.compile("(?m)^([A-Z>?].*(?:\n .*)*)((?:\n[<~=!] .*)*)");
+      Pattern.compile("(?m)^([A-Z>?(].*(?:\n .*)*)((?:\n[<~=!] .*)*)");
 
   static List<Path> cases() throws IOException {
     String selected = "(" + System.getProperty("milena.sql.cases", ".*") + ")\\.sql";

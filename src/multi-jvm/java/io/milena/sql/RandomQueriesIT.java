@@ -11,6 +11,8 @@ import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.RepeatedTest;
@@ -138,6 +140,55 @@ class RandomQueriesIT {
             .formatted(r.number(1, "x.", "y."), from));
   }
 
+  @RepeatedTest(6)
+  void aRankingMatchesWhileItsRowsChange(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 7);
+    String source = repetition.getCurrentRepetition() % 3 == 0 ? "rq_stream" : "rq_left";
+    String query =
+        "SELECT g AS c0, n AS c1, id AS c2 FROM (SELECT %s AS g, id, ROW_NUMBER() OVER (PARTITION BY %1$s ORDER BY %s %s NULLS %s, id) AS n FROM %s) r WHERE n <= %d"
+            .formatted(
+                r.oneOf("a", "s", "d IS NULL"),
+                r.number(1, ""),
+                r.oneOf("ASC", "DESC"),
+                r.oneOf("FIRST", "LAST"),
+                source,
+                1 + r.below(4));
+    try (SqlSession temporary = new SqlSession()) {
+      temporary.run("CREATE TABLE rq_result AS " + query, 0);
+      for (int i = 0; i < ROWS / 4; i++) {
+        write(source, source.equals("rq_stream"), r);
+      }
+      compare(query);
+      compare("SELECT c0, c1, c2 FROM rq_result", query);
+    }
+  }
+
+  @RepeatedTest(6)
+  void aOneShotOverMatches(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 8);
+    String order =
+        r.oneOf(
+            "",
+            "ORDER BY b NULLS LAST",
+            "ORDER BY id DESC ROWS 2 PRECEDING",
+            "ORDER BY id ROWS UNBOUNDED PRECEDING");
+    compare(
+        "SELECT id, %s(%s) OVER (PARTITION BY a %s), LAG(s, 2) OVER (ORDER BY id) FROM rq_left"
+            .formatted(r.oneOf("MIN", "MAX", "COUNT"), r.number(1, ""), order));
+  }
+
+  @RepeatedTest(2)
+  void aUnionMatches(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 9);
+    String branch = "SELECT id AS c0, %s AS c1, %s AS c2 FROM rq_stream WHERE %s";
+    String query =
+        Stream.generate(() -> branch.formatted(r.number(1, ""), r.text(1, ""), r.condition(1, "")))
+            .limit(3)
+            .collect(Collectors.joining(" UNION ALL "));
+    compare(query);
+    comparePersistent("STREAM", query);
+  }
+
   /** A stored time must be retracted with its old value, although the clock has advanced. */
   @RepeatedTest(2)
   void aRowIsRetractedAfterTheClockHasAdvanced(RepetitionInfo repetition) throws Exception {
@@ -181,10 +232,10 @@ class RandomQueriesIT {
     return "%s x %s JOIN rq_right y ON %s%s".formatted(left, type, equality, more);
   }
 
-  /** The key is never NULL, because a table cannot store such a group. */
   private static String aggregate(RandomQueries r, String from, String... tables) {
     String key =
-        r.oneOf("COALESCE(%sa, 9)", "CONCAT(%ss, '!')", "(%sd IS NULL)").formatted(r.oneOf(tables));
+        r.oneOf("%sa", "COALESCE(%sa, 9)", "CONCAT(%ss, '!')", "(%sd IS NULL)")
+            .formatted(r.oneOf(tables));
     return "SELECT %s AS c0, %s AS c1, %s AS c2 FROM %s WHERE %s GROUP BY %1$s%s"
         .formatted(
             key,

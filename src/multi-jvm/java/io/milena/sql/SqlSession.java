@@ -36,7 +36,7 @@ final class SqlSession implements AutoCloseable {
 
   /** Runs a statement. It returns all rows of a query that ends, and otherwise the given number. */
   List<String> run(String statement, int unboundedRows) throws IOException {
-    if (statement.matches("(?s)(SELECT|WITH|PRINT)\\b.*")) {
+    if (statement.matches("(?s)\\(?(SELECT|WITH|PRINT)\\b.*")) {
       return query(statement, unboundedRows);
     }
     JsonNode results = client.execute(statement);

@@ -168,6 +168,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     Keyed keyed = requireNonNull(context);
     keyed.key = flink.fromRow(routine.value.keys(), timer.getKey());
     keyed.input = null;
+    keyed.expiredTime = timer.getTimestamp();
     routine.value.processor().expire(keyed);
   }
 
@@ -214,6 +215,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     private final InternalTimerService<VoidNamespace> timers;
     private List<@Nullable Object> key = List.of();
     private @Nullable StreamRecord<RowData> input;
+    private long expiredTime;
 
     Keyed(Horizon horizon) {
       this.horizon = horizon;
@@ -296,6 +298,11 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
       long resolution = followsWatermarks() ? 1 : TIMER_RESOLUTION_MS;
       timers.registerEventTimeTimer(
           VoidNamespace.INSTANCE, Math.ceilDiv(time, resolution) * resolution);
+    }
+
+    @Override
+    public long expiredTime() {
+      return expiredTime;
     }
 
     @Override

@@ -53,6 +53,7 @@ public final class Functions {
           Map.entry("fromZone", TimeFunctions::zone),
           Map.entry("toZone", TimeFunctions::zone),
           Map.entry("unit", TimeFunctions::unit),
+          Map.entry("period", TimeFunctions::period),
           Map.entry("direction", CollectionFunctions::order),
           Map.entry("units", NumberFunctions::radius),
           Map.entry("encoding", StringFunctions::checkEncoding),

@@ -7,6 +7,7 @@ import io.milena.sql.expression.InvalidCallException;
 import io.milena.sql.expression.Term;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimePatterns;
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -16,9 +17,13 @@ import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoField;
+import java.time.temporal.ChronoUnit;
+import java.time.temporal.IsoFields;
 import java.time.temporal.TemporalAccessor;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 
 /** The functions on dates and times. The time zone is UTC unless a call specifies one. */
 final class TimeFunctions {
@@ -29,6 +34,7 @@ final class TimeFunctions {
     conversions(s);
     formatting(s);
     parsing(s);
+    truncation(s);
     arithmetic(s, "ADD", "Adds", 1);
     arithmetic(s, "SUB", "Subtracts", -1);
     return s.functions();
@@ -184,6 +190,46 @@ final class TimeFunctions {
         "TIME" + parameters + "time TIME) TIME",
         verb + " a duration, wrapping around at midnight.",
         a -> ((LocalTime) a.get(2)).plus(Duration.ofMillis(millis(a, sign))));
+  }
+
+  private static void truncation(Section s) {
+    s.custom(
+        "DATE_TRUNC(period STRING, timestamp TIMESTAMP, [zone STRING]) TIMESTAMP",
+        "Returns the start of the `'year'`, `'quarter'`, `'month'`, `'week'`, `'day'`, `'hour'`,"
+            + " `'minute'`, `'second'`, `'millisecond'` or `'microsecond'`. A week starts on"
+            + " Monday.",
+        (call, terms, type) -> {
+          SqlType given = requireNonNull(call.argument(1)).type();
+          return Term.strict(
+              "DATE_TRUNC",
+              given.isTimestamp() ? given : type,
+              terms,
+              a ->
+                  period(a.string(0))
+                      .apply(instant(a, 1).atZone(zone(a.string(2, "UTC"))))
+                      .toInstant());
+        });
+  }
+
+  /** Returns the function that finds the start of a period with this name. */
+  static UnaryOperator<ZonedDateTime> period(String name) {
+    return switch (name.toLowerCase(Locale.ROOT)) {
+      case "year" -> firstDay(date -> date.withDayOfYear(1));
+      case "quarter" -> firstDay(date -> date.with(IsoFields.DAY_OF_QUARTER, 1));
+      case "month" -> firstDay(date -> date.withDayOfMonth(1));
+      case "week" -> firstDay(date -> date.with(DayOfWeek.MONDAY));
+      case "day" -> firstDay(date -> date);
+      case "hour" -> time -> time.truncatedTo(ChronoUnit.HOURS);
+      case "minute" -> time -> time.truncatedTo(ChronoUnit.MINUTES);
+      case "second" -> time -> time.truncatedTo(ChronoUnit.SECONDS);
+      case "millisecond", "milliseconds" -> time -> time.truncatedTo(ChronoUnit.MILLIS);
+      case "microsecond", "microseconds" -> time -> time.truncatedTo(ChronoUnit.MICROS);
+      default -> throw new IllegalArgumentException("'" + name + "' is not a period such as 'day'");
+    };
+  }
+
+  private static UnaryOperator<ZonedDateTime> firstDay(UnaryOperator<LocalDate> day) {
+    return time -> day.apply(time.toLocalDate()).atStartOfDay(time.getZone());
   }
 
   static TimeUnit unit(String name) {

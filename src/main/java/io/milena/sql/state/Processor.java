@@ -64,6 +64,9 @@ public interface Processor extends Serializable {
     /** Requests a call of {@link Processor#expire} after the horizon has reached a time. */
     void expireAt(long time);
 
+    /** Returns the time for which the current call of {@link Processor#expire} was requested. */
+    long expiredTime();
+
     /** Emits the key columns followed by the given values. */
     void emit(List<@Nullable Object> values);
 

@@ -3,6 +3,7 @@ package io.milena.sql.syntax;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlType;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An expression whose names and types are not resolved yet. */
@@ -30,6 +31,31 @@ public sealed interface Expression {
   /** A function call. {@code COUNT(*)} has no operands. */
   record Call(Position position, String name, boolean distinct, List<Expression> operands)
       implements Expression {}
+
+  /**
+   * {@code call OVER (...)}, which has a value for each row.
+   *
+   * @param isRange whether the frame also has the later rows that ORDER BY ranks equally
+   * @param preceding the rows or, in a range, the milliseconds by which the frame begins before the
+   *     row, or null if it begins with the partition
+   */
+  record Over(
+      Position position,
+      Call call,
+      List<Expression> partitionBy,
+      List<Query.Order> orderBy,
+      boolean isRange,
+      @Nullable Long preceding,
+      @Nullable Long graceMs)
+      implements Expression {
+    @Override
+    public List<Expression> operands() {
+      return Stream.of(
+              call.operands(), partitionBy, orderBy.stream().map(Query.Order::expression).toList())
+          .flatMap(List::stream)
+          .toList();
+    }
+  }
 
   /** {@code CAST(operand AS type)}, or {@code TRY_CAST}. */
   record Cast(Position position, Expression operand, SqlType type, boolean isTry)

@@ -29,15 +29,15 @@ final class ExpressionParser {
 
   private final Tokens tokens;
   private final TypeParser types;
-  private final Supplier<Query> subquery;
+  private final QueryParser queries;
 
   /** A chain such as {@code a + b + c} makes the tree deeper without any recursion. */
   private final IdentityHashMap<Expression, Integer> heights = new IdentityHashMap<>();
 
-  ExpressionParser(Tokens tokens, TypeParser types, Supplier<Query> subquery) {
+  ExpressionParser(Tokens tokens, TypeParser types, QueryParser queries) {
     this.tokens = tokens;
     this.types = types;
-    this.subquery = subquery;
+    this.queries = queries;
   }
 
   Expression expression() {
@@ -93,8 +93,8 @@ final class ExpressionParser {
     if (!tokens.accept("IN")) {
       return null;
     }
-    if (tokens.at("(", "SELECT")) {
-      return measured(new Expression.Subquery(position, left, subquery.get()));
+    if (tokens.atSubquery()) {
+      return measured(new Expression.Subquery(position, left, queries.parenthesized()));
     }
     List<Expression> operands = new ArrayList<>(List.of(left));
     operands.addAll(tokens.list("(", this::expression, ")"));
@@ -144,8 +144,8 @@ final class ExpressionParser {
       return new Literal(position, tokens.next().is("TRUE"), Primitive.BOOLEAN);
     } else if (tokens.accept("NULL")) {
       return new Literal(position, null, Primitive.NULL);
-    } else if (tokens.at("(", "SELECT")) {
-      return new Expression.Subquery(position, null, subquery.get());
+    } else if (tokens.atSubquery()) {
+      return new Expression.Subquery(position, null, queries.parenthesized());
     } else if (tokens.accept("(")) {
       Expression inner = expression();
       tokens.expect(")");
@@ -190,10 +190,8 @@ final class ExpressionParser {
     boolean isEmpty = tokens.at(")") || (name.name().equals("COUNT") && tokens.accept("*"));
     List<Expression> arguments = isEmpty ? List.of() : tokens.list(this::argument);
     tokens.expect(")");
-    if (tokens.at("OVER", "(")) {
-      throw tokens.error("OVER is not part of ksqlDB's dialect.", "Use a WINDOW clause.");
-    }
-    return measured(new Expression.Call(name.position(), name.name(), distinct, arguments));
+    Expression.Call call = new Expression.Call(name.position(), name.name(), distinct, arguments);
+    return measured(tokens.accept("OVER", "(") ? queries.over(call) : call);
   }
 
   private Expression argument() {

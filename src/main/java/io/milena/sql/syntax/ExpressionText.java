@@ -29,6 +29,7 @@ public final class ExpressionText {
               + (call.distinct() ? "(DISTINCT " : "(")
               + (operands.isEmpty() && call.name().equals("COUNT") ? "*" : list(operands))
               + ")";
+      case Expression.Over over -> of(over.call()) + " OVER (...)";
       case Expression.Cast cast ->
           "%sCAST(%s AS %s)".formatted(cast.isTry() ? "TRY_" : "", of(cast.operand()), cast.type());
       case Expression.FieldAccess access -> operand(access.struct()) + "->" + access.field();

@@ -79,7 +79,7 @@ public final class Parser {
   private Statement statement() {
     Position position = tokens.position();
     rejectUnsupported();
-    if (tokens.at("SELECT")) {
+    if (tokens.atQuery() || tokens.atSubquery()) {
       return new Statement.Select(position, queries.query());
     }
     if (FIRST_WORDS.stream().noneMatch(tokens::at)) {
@@ -203,7 +203,7 @@ public final class Parser {
   private Statement insert(Position position) {
     tokens.expect("INTO");
     Identifier target = tokens.identifier();
-    boolean hasColumns = tokens.at("(") && !tokens.at("(", "SELECT");
+    boolean hasColumns = tokens.at("(") && !tokens.atSubquery();
     List<Identifier> columns =
         hasColumns ? tokens.list("(", tokens::anyIdentifier, ")") : List.of();
     if (tokens.accept("VALUES")) {
@@ -216,8 +216,8 @@ public final class Parser {
           "For INSERT ... SELECT, name the columns with aliases in the SELECT.");
     }
     String queryId = null;
-    if (tokens.accept("WITH")) {
-      tokens.expect("(", "QUERY_ID", "=");
+    if (tokens.accept("WITH", "(")) {
+      tokens.expect("QUERY_ID", "=");
       queryId = tokens.string();
       tokens.expect(")");
     }
@@ -256,7 +256,7 @@ public final class Parser {
   }
 
   private Statement explain(Position position) {
-    if (!tokens.at("SELECT") && !tokens.at("CREATE") && !tokens.at("INSERT")) {
+    if (!tokens.atQuery() && !tokens.at("CREATE") && !tokens.at("INSERT")) {
       return new Statement.ExplainQuery(position, looseName());
     }
     Statement statement = statement();

@@ -21,6 +21,42 @@ public record Query(
     Emit emit,
     @Nullable Long limit) {
 
+  /** Returns {@code SELECT * FROM source}. */
+  static Query of(Position position, Source source) {
+    return new Query(
+        position,
+        false,
+        List.of(new AllColumns(position, null)),
+        source,
+        List.of(),
+        null,
+        null,
+        List.of(),
+        List.of(),
+        null,
+        List.of(),
+        Emit.NONE,
+        null);
+  }
+
+  /** Returns a copy with the clauses that can also follow UNION ALL. */
+  Query endedBy(List<Order> order, Emit emission, @Nullable Long rows) {
+    return new Query(
+        position,
+        distinct,
+        select,
+        from,
+        joins,
+        window,
+        where,
+        groupBy,
+        partitionBy,
+        having,
+        order,
+        emission,
+        rows);
+  }
+
   /** The EMIT clause. */
   public enum Emit {
     NONE,
@@ -51,6 +87,47 @@ public record Query(
 
   /** A subquery in FROM or JOIN. */
   public record Derived(Query query, Identifier alias) implements Source {}
+
+  /** The rows of several queries, which UNION ALL combines. */
+  public record Union(List<Query> branches, Identifier alias) implements Source {}
+
+  /**
+   * A source with MATCH_RECOGNIZE, which has a row for each match of a pattern.
+   *
+   * @param skipTo the variable of {@link Skip#TO_FIRST} and {@link Skip#TO_LAST}
+   * @param withinMs the time within which a match must be complete
+   * @param conditions the conditions of DEFINE, each with its variable as the alias
+   */
+  public record Match(
+      Position position,
+      Source input,
+      List<Expression> partitionBy,
+      Expression orderBy,
+      List<Single> measures,
+      Skip skip,
+      @Nullable Identifier skipTo,
+      List<Step> pattern,
+      @Nullable Long withinMs,
+      @Nullable Long graceMs,
+      List<Single> conditions,
+      Identifier alias)
+      implements Source {}
+
+  /** The rows at which the search continues after a match. */
+  public enum Skip {
+    PAST_LAST_ROW,
+    TO_NEXT_ROW,
+    TO_FIRST,
+    TO_LAST
+  }
+
+  /**
+   * A variable of a pattern, and how many consecutive rows it matches.
+   *
+   * @param max the most rows, or null for any number
+   * @param isReluctant whether it matches as few rows as possible
+   */
+  public record Step(Identifier variable, long min, @Nullable Long max, boolean isReluctant) {}
 
   /** A JOIN clause. */
   public record Join(

@@ -61,7 +61,8 @@ public final class Script {
 
   /** Returns whether a statement is a SELECT. */
   public static boolean isQuery(Entry entry) {
-    return Lexer.tokenize(entry.text(), entry.start()).getFirst().is("SELECT");
+    Token first = Lexer.tokenize(entry.text(), entry.start()).getFirst();
+    return first.is("SELECT") || first.is("WITH") || first.is("(");
   }
 
   /**

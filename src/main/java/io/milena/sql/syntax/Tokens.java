@@ -130,6 +130,14 @@ final class Tokens {
         .orElseThrow(() -> unexpected(Arrays.stream(constants).map(Enum::name).toList()));
   }
 
+  boolean atQuery() {
+    return at("SELECT") || at("WITH");
+  }
+
+  boolean atSubquery() {
+    return at("(", "SELECT") || at("(", "WITH");
+  }
+
   boolean atEnd() {
     return peek().kind() == Kind.END || at(";");
   }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects the aggregate calls of a query while its clauses are bound, and then groups its rows.
  */
-final class Aggregation {
+final class Aggregation implements Aggregates {
   private final Plan plan;
   private final Query query;
   private final Relation input;
@@ -102,11 +102,13 @@ final class Aggregation {
     }
   }
 
-  boolean retractsRows() {
+  @Override
+  public boolean retractsRows() {
     return input.isTable() && plan.isContinuous();
   }
 
-  Term add(Position position, Aggregator aggregator, Term argument) {
+  @Override
+  public Term add(Position position, Aggregator aggregator, Term argument) {
     return add(aggregator, plan.repeatable(input, position, argument));
   }
 
@@ -147,13 +149,14 @@ final class Aggregation {
   }
 
   /** Flink sorts the rows of a one-shot query by key, and merges partial windows in any order. */
-  List<Term> arrivalOrder() {
+  @Override
+  public List<Term> arrivalOrder() {
     boolean merges =
         query.emit() == Query.Emit.FINAL
             || (bounds != null && bounds.window().type() == Window.Type.SESSION);
-    Term none = Term.literal(null, Primitive.BIGINT);
+
     return plan.isContinuous() && !merges
-        ? List.of(none, none)
+        ? Aggregates.super.arrivalOrder()
         : List.of(Term.of(input.time().streamTime()), Term.of(input.time().offset()));
   }
 

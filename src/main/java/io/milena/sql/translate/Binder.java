@@ -41,12 +41,19 @@ final class Binder {
   private final Subqueries subqueries;
   private final @Nullable Aggregation aggregation;
   private final @Nullable Explosion explosion;
+  private Extension extension = _ -> null;
 
   /** The parameters of the enclosing lambdas, innermost first. */
   private final Deque<Slot> parameters = new ArrayDeque<>();
 
   /** Translates a subquery, given its operand if it has one. */
   interface Subqueries extends BiFunction<Expression.Subquery, @Nullable Term, Term> {}
+
+  /** Binds the expressions that only some clauses allow. */
+  interface Extension {
+    /** Returns the term, or null if the expression has its ordinary meaning. */
+    @Nullable Term bind(Expression expression);
+  }
 
   /** Creates a binder for a clause that allows neither aggregate functions nor EXPLODE. */
   Binder(Plan plan, Scope scope, Subqueries subqueries) {
@@ -64,6 +71,12 @@ final class Binder {
     this.subqueries = subqueries;
     this.aggregation = aggregation;
     this.explosion = explosion;
+  }
+
+  /** Sets the extension, and returns this binder. */
+  Binder with(Extension added) {
+    extension = added;
+    return this;
   }
 
   Plan plan() {
@@ -121,7 +134,17 @@ final class Binder {
   }
 
   private Term build(Expression expression) {
+    boolean isParameter = expression instanceof Expression.Reference name && isParameter(name);
+    Term extended = isParameter ? null : extension.bind(expression);
+    if (extended != null) {
+      return extended;
+    }
     return switch (expression) {
+      case Expression.Over _ ->
+          throw new InvalidCallException(
+              "OVER is allowed only in the SELECT list of a query without aggregation, and cannot"
+                  + " be nested.",
+              "Compute it, or its inputs, in a subquery in FROM.");
       case Expression.Literal literal -> Term.literal(literal.value(), literal.type());
       case Expression.Reference reference -> reference(reference);
       case Expression.Operation operation -> operation(operation);
@@ -138,12 +161,16 @@ final class Binder {
     };
   }
 
+  private boolean isParameter(Expression.Reference reference) {
+    return reference.source() == null
+        && !reference.name().select(List.copyOf(parameters), Slot::name).isEmpty();
+  }
+
   private Term reference(Expression.Reference reference) {
-    List<Slot> found = reference.name().select(List.copyOf(parameters), Slot::name);
     Slot slot =
-        found.isEmpty() || reference.source() != null
-            ? scope.resolve(reference).slot()
-            : found.getFirst();
+        isParameter(reference)
+            ? reference.name().select(List.copyOf(parameters), Slot::name).getFirst()
+            : scope.resolve(reference).slot();
     plan.markUsed(List.of(slot));
     return Term.of(slot);
   }
@@ -216,19 +243,28 @@ final class Binder {
   }
 
   private Term call(Expression.Call call) {
-    if (call.distinct() && !call.name().equals("COUNT")) {
-      throw new InvalidCallException(
-          "Only COUNT accepts DISTINCT.", "Use COLLECT_SET, or a subquery with GROUP BY.");
-    }
-    String name = call.distinct() ? "COUNT_DISTINCT" : call.name();
+    String name = functionName(call);
     if (!Functions.isAggregate(name)) {
-      return Functions.call(name, new Call(call, this));
+      return Functions.call(name, new Call(call, this, null));
     } else if (aggregation == null) {
       throw new InvalidCallException(
           "The aggregate function " + name + " is not allowed here.",
           "Use it in SELECT, HAVING or ORDER BY, and not inside another aggregate function.");
     }
-    return Functions.call(name, new Call(call, new Binder(plan, aggregation.input(), subqueries)));
+    return aggregate(call, new Binder(plan, aggregation.input(), subqueries), aggregation);
+  }
+
+  /** Binds the call of an aggregate function, whose arguments have their own binder. */
+  Term aggregate(Expression.Call call, Binder arguments, Aggregates target) {
+    return Functions.call(functionName(call), new Call(call, arguments, target));
+  }
+
+  private static String functionName(Expression.Call call) {
+    if (call.distinct() && !call.name().equals("COUNT")) {
+      throw new InvalidCallException(
+          "Only COUNT accepts DISTINCT.", "Use COLLECT_SET, or a subquery with GROUP BY.");
+    }
+    return call.distinct() ? "COUNT_DISTINCT" : call.name();
   }
 
   private void requireNoLambda(String subject) {
@@ -243,9 +279,11 @@ final class Binder {
     private final Position position;
     private final List<Expression> operands;
     private final Binder binder;
+    private final @Nullable Aggregates target;
     private final Map<Integer, Term> bound = new HashMap<>();
 
-    Call(Expression.Call call, Binder binder) {
+    Call(Expression.Call call, Binder binder, @Nullable Aggregates target) {
+      this.target = target;
       this.position = call.position();
       this.operands = call.operands();
       this.binder = binder;
@@ -288,17 +326,17 @@ final class Binder {
 
     @Override
     public Term aggregate(Aggregator aggregator, Term input) {
-      return requireNonNull(aggregation).add(position, aggregator, input);
+      return requireNonNull(target).add(position, aggregator, input);
     }
 
     @Override
     public List<Term> arrivalOrder() {
-      return requireNonNull(aggregation).arrivalOrder();
+      return requireNonNull(target).arrivalOrder();
     }
 
     @Override
     public boolean retractsRows() {
-      return requireNonNull(aggregation).retractsRows();
+      return requireNonNull(target).retractsRows();
     }
 
     @Override

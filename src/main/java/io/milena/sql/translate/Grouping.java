@@ -157,14 +157,7 @@ final class Grouping {
   }
 
   private Slot timeAttribute(WindowClause window) {
-    Slot attribute = input.time().attribute();
-    if (attribute == null || input.time().attributeLagMs() > 0) {
-      throw new SqlException(
-          window.position(),
-          "EMIT FINAL cannot follow a join of two streams.",
-          "Write the join to a stream with CREATE STREAM AS, and aggregate that stream.");
-    }
-    return attribute;
+    return input.requireTimeAttribute(window.position(), "EMIT FINAL");
   }
 
   private String windowFunction(WindowClause window) {

@@ -89,7 +89,7 @@ final class Join {
       plan.markNullable(keys.stream().map(KeyColumn::slot).toList());
     }
     if (isTable && clause.type() != JoinType.INNER) {
-      plan.markOuterJoin();
+      plan.markTransientRows();
     }
     if (isTable && clause.type() == JoinType.FULL) {
       plan.markFullJoin();

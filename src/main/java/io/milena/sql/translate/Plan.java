@@ -56,7 +56,11 @@ final class Plan {
 
   private final Origins origins = new Origins();
 
+  /** The slots whose values a slot combines, which are used if it is. */
+  private final Map<Slot, List<Slot>> copies = new HashMap<>();
+
   private boolean selectsAll;
+  private boolean sortsByTime;
   private boolean hasGroups;
   private boolean hasFullJoin;
   private int slots;
@@ -144,7 +148,27 @@ final class Plan {
 
   /** Records that the result depends on some columns. */
   void markUsed(List<Slot> columns) {
-    usedSlots.addAll(columns);
+    for (Slot column : columns) {
+      if (usedSlots.add(column)) {
+        markUsed(copies.getOrDefault(column, List.of()));
+      }
+    }
+  }
+
+  /** Records that a new column has the values of others. */
+  void markCopy(Slot copy, List<Slot> originals) {
+    copies.put(copy, originals);
+  }
+
+  /**
+   * Records that the rows of a stream are sorted by their time, after which they are no records.
+   */
+  void markSortsByTime() {
+    sortsByTime = true;
+  }
+
+  boolean sortsByTime() {
+    return sortsByTime;
   }
 
   /** Records that the outermost select list has {@code *}. */
@@ -198,8 +222,10 @@ final class Plan {
     return scans.size();
   }
 
-  /** Records that the query has an outer join of two tables. */
-  void markOuterJoin() {
+  /**
+   * Records that Flink emits rows that were never true while it updates an outer join or a ranking.
+   */
+  void markTransientRows() {
     buffering = Translation.Buffering.OUTER_JOIN;
   }
 
@@ -309,9 +335,12 @@ final class Plan {
 
   String aggregateCall(Aggregator aggregator, Slot input) {
     String flinkCall = aggregator.flinkCall();
-    return flinkCall != null
-        ? flinkCall.replace("%s", sql(input))
-        : call("AGGREGATE", new Routine.Aggregate(input.type(), aggregator), List.of(input));
+    return flinkCall != null ? flinkCall.replace("%s", sql(input)) : routineCall(aggregator, input);
+  }
+
+  /** Returns the call of an aggregator itself, even if Flink has an equivalent function. */
+  String routineCall(Aggregator aggregator, Slot input) {
+    return call("AGGREGATE", new Routine.Aggregate(input.type(), aggregator), List.of(input));
   }
 
   private String call(String kind, Routine routine, List<Slot> arguments) {

@@ -53,10 +53,17 @@ final class QueryPlanner {
   }
 
   Planned plan(Query query) {
-    return plan(query, null, true);
+    return plan(query, null, true, null);
   }
 
-  private Planned plan(Query query, @Nullable Long outerWatermarkDelayMs, boolean isOutermost) {
+  /**
+   * @param outerFilter the WHERE condition of the query whose only source this one is
+   */
+  private Planned plan(
+      Query query,
+      @Nullable Long outerWatermarkDelayMs,
+      boolean isOutermost,
+      @Nullable Expression outerFilter) {
     boolean aggregates = aggregates(query);
     QueryRules.check(query, plan, aggregates, isOutermost);
     if (isOutermost && query.select().stream().anyMatch(Query.AllColumns.class::isInstance)) {
@@ -86,14 +93,24 @@ final class QueryPlanner {
       rows = repartitioned(rows, keys(by, plain, rows));
     }
     Explosion explosion = new Explosion(plan, rows);
+    OverWindows windows = new OverWindows(plan, rows, plain, TopN.limit(query, outerFilter));
     List<Item> items =
         SelectList.bind(
             query.select(),
-            new Binder(plan, new Scope(rows.fields()), this::subquery, null, explosion));
+            new Binder(plan, new Scope(rows.fields()), this::subquery, null, explosion)
+                .with(windows));
     List<Term> order = order(query, items, plain);
+    rows = windows.apply(firstScan);
+    if (rows.isTable() && !windows.isEmpty() && !explosion.isEmpty() && plan.isContinuous()) {
+      throw new SqlException(
+          query.position(),
+          "EXPLODE would give the ranking several rows with the same key.",
+          "Move it to a subquery in FROM.");
+    }
     explosion.apply();
     Planned planned = finish(query, rows, items, order);
-    boolean isDirect = isOutermost && explosion.isEmpty() && isPullQuery(query, rows);
+    boolean isDirect =
+        isOutermost && explosion.isEmpty() && windows.isEmpty() && isPullQuery(query, rows);
     return isDirect
         ? new Planned(
             rows, items, planned.suffix, PullQueries.plan(sources.getFirst(), where, plain, items))
@@ -143,15 +160,17 @@ final class QueryPlanner {
   }
 
   private static boolean aggregates(Query query) {
-    Stream<Expression> selected =
-        query.select().stream()
-            .flatMap(item ->
-                switch (item) {
-                  case Query.Single single -> Stream.of(single.expression());
-                  case Query.AllFields all -> Stream.of(all.struct());
-                  case Query.AllColumns _ -> Stream.empty();
-                });
-    return !query.groupBy().isEmpty() || selected.anyMatch(QueryPlanner::hasAggregate);
+    return !query.groupBy().isEmpty() || selected(query).anyMatch(QueryPlanner::hasAggregate);
+  }
+
+  private static Stream<Expression> selected(Query query) {
+    return query.select().stream()
+        .flatMap(item ->
+            switch (item) {
+              case Query.Single single -> Stream.of(single.expression());
+              case Query.AllFields all -> Stream.of(all.struct());
+              case Query.AllColumns _ -> Stream.empty();
+            });
   }
 
   private static boolean hasAggregate(Expression expression) {
@@ -176,17 +195,20 @@ final class QueryPlanner {
     if (window != null && query.emit() == Query.Emit.FINAL) {
       delays.add(Windows.watermarkDelayMs(window, plan.mode()));
     }
+    selected(query).flatMap(OverWindows::gracePeriods).forEach(delays::add);
     return plan.isContinuous() ? delays.stream().max(Long::compare).orElse(null) : null;
   }
 
   private Relation from(Query query, @Nullable Long watermarkDelayMs) {
     int first = sources.size();
     int firstScan = plan.scanCount();
-    Relation rows = input(query.from(), false, watermarkDelayMs);
+    Relation rows =
+        input(
+            query.from(), false, watermarkDelayMs, query.joins().isEmpty() ? query.where() : null);
     Definition leftmost = sources.get(first).definition();
     for (Query.Join join : query.joins()) {
       boolean probes = plan.isContinuous() && !rows.isTable();
-      Relation right = input(join.source(), probes, watermarkDelayMs);
+      Relation right = input(join.source(), probes, watermarkDelayMs, null);
       Join joined = new Join(plan, join, rows, right);
       boolean isLookup =
           !rows.isTable()
@@ -207,10 +229,29 @@ final class QueryPlanner {
     return rows;
   }
 
-  private Relation input(Query.Source source, boolean isProbed, @Nullable Long watermarkDelayMs) {
+  private Relation input(
+      Query.Source source,
+      boolean isProbed,
+      @Nullable Long watermarkDelayMs,
+      @Nullable Expression filter) {
     return switch (source) {
       case Query.Derived derived ->
-          derived(plan(derived.query(), watermarkDelayMs, false), derived.alias());
+          derived(plan(derived.query(), watermarkDelayMs, false, filter), derived.alias());
+      case Query.Union union ->
+          new Union(
+                  plan,
+                  union.branches().stream()
+                      .map(branch -> plan(branch, watermarkDelayMs, false, null))
+                      .toList())
+              .apply(union.alias());
+      case Query.Match match -> {
+        int firstScan = plan.scanCount();
+        Relation rows =
+            input(match.input(), false, plan.isContinuous() ? match.graceMs() : null, null);
+        Binder binder = new Binder(plan, new Scope(rows.fields()), this::subquery);
+        yield new PatternMatch(plan, match, rows)
+            .apply(keys(match.partitionBy(), binder, rows), firstScan);
+      }
       case Query.Named named -> {
         Definition definition = Translator.find(named.name(), catalog);
         Scan.Kind ofTable =
@@ -256,7 +297,7 @@ final class QueryPlanner {
       throw new InvalidCallException(
           "A continuous query cannot have a subquery in an expression.", "Use a JOIN.");
     }
-    Planned inner = plan(subquery.query(), null, false);
+    Planned inner = plan(subquery.query(), null, false, null);
     if (inner.items.size() != 1) {
       throw new InvalidCallException("The subquery has several columns.", "Select only one.");
     }
@@ -303,12 +344,19 @@ final class QueryPlanner {
     return keys;
   }
 
-  private static void requireComparable(Position position, Term term) {
+  static void requireComparable(Position position, Term term) {
     if (Types.hasMap(term.type()) || Types.isIncomplete(term.type())) {
       throw new SqlException(
           position,
           "Rows cannot be grouped by " + term.type() + ".",
           "Convert the value with CAST.");
+    }
+  }
+
+  static void requireOrdered(Position position, Term term) {
+    if (!term.type().isOrdered()) {
+      throw new SqlException(
+          position, term.type() + " has no order.", "Sort by an element or a field.");
     }
   }
 
@@ -330,10 +378,8 @@ final class QueryPlanner {
             default -> List.of();
           };
       Term term = selected.isEmpty() ? binder.bind(order.expression()) : selected.getFirst().term();
-      if (!term.type().isOrdered()) {
-        throw new SqlException(
-            position, term.type() + " has no order.", "Sort by an element or a field.");
-      } else if (query.distinct()
+      requireOrdered(position, term);
+      if (query.distinct()
           && items.stream()
               .noneMatch(item -> item.term().fingerprint().equals(term.fingerprint()))) {
         throw new SqlException(

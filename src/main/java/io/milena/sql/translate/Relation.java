@@ -4,10 +4,13 @@ import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Term;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
+import io.milena.sql.model.Position;
+import io.milena.sql.model.SqlException;
 import io.milena.sql.model.Window;
 import io.milena.sql.syntax.Identifier;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -84,6 +87,22 @@ record Relation(
     }
   }
 
+  /**
+   * Returns Flink's time attribute, by which a clause of a continuous query sorts the rows.
+   *
+   * @throws SqlException if the watermarks do not apply to the time of the rows
+   */
+  Slot requireTimeAttribute(Position position, String clause) {
+    Slot attribute = time.attribute();
+    if (attribute == null || time.attributeLagMs() > 0) {
+      throw new SqlException(
+          position,
+          clause + " cannot follow a join of two streams, OVER or MATCH_RECOGNIZE.",
+          "Write those rows to a stream with CREATE STREAM AS, and read that stream.");
+    }
+    return attribute;
+  }
+
   boolean isTable() {
     return kind == Definition.Kind.TABLE;
   }
@@ -95,6 +114,23 @@ record Relation(
       slots.addAll(window.slots());
     }
     return slots;
+  }
+
+  /**
+   * Returns the columns that order the rows which a query ranks equally. They are the same in all
+   * forms of the query, which the time of a table's row is not.
+   */
+  List<Slot> tieBreakers() {
+    Set<String> positions =
+        Set.of(Column.ROWTIME.name(), Column.ROWPARTITION.name(), Column.ROWOFFSET.name());
+    return Stream.concat(
+            isTable() ? Stream.empty() : Stream.of(time.rowtime(), time.offset()),
+            fields.stream()
+                .filter(field -> field.source() != null && field.slot().type().isOrdered())
+                .filter(field -> !(isTable() && field.hidden() && positions.contains(field.name())))
+                .map(Field::slot))
+        .distinct()
+        .toList();
   }
 
   /** Returns the columns that later clauses can read. */

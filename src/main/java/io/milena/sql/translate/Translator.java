@@ -260,7 +260,8 @@ public final class Translator {
       Objects.requireNonNull(rows.window()).slots().forEach(slot -> terms.add(Term.of(slot)));
     }
     Source source = planner.firstSource();
-    Slot absent = rows.isTable() || plan.scanCount() > 1 ? null : source.absent();
+    Slot absent =
+        rows.isTable() || plan.scanCount() > 1 || plan.sortsByTime() ? null : source.absent();
     if (absent != null) {
       source.keepTombstones();
     }

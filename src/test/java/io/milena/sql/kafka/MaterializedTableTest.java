@@ -49,20 +49,22 @@ class MaterializedTableTest {
     node.close();
   }
 
+  private static Definition definition(String name) {
+    return new Definition(
+        name,
+        Definition.Kind.TABLE,
+        name,
+        List.of(Column.key("K", Primitive.STRING), Column.value("V", Primitive.STRING)),
+        Format.KAFKA,
+        Format.KAFKA,
+        Map.of(),
+        null,
+        null);
+  }
+
   private static MaterializedTable table(String name, Map<String, String> config) {
-    Definition definition =
-        new Definition(
-            name,
-            Definition.Kind.TABLE,
-            name,
-            List.of(Column.key("K", Primitive.STRING), Column.value("V", Primitive.STRING)),
-            Format.KAFKA,
-            Format.KAFKA,
-            Map.of(),
-            null,
-            null);
     Topic topic = cluster.ensure(new NewTopic(name, 1, (short) 1).configs(config));
-    return new MaterializedTable(cluster, definition, topic, _ -> {});
+    return new MaterializedTable(cluster, definition(name), topic, _ -> {});
   }
 
   /** Writes a row in its own transaction. Its value is its key and its time. */
@@ -137,5 +139,29 @@ class MaterializedTableTest {
 
       assertThat(valuesAt(table, "b", 25)).containsExactly("b30");
     }
+  }
+
+  @Test
+  void aDroppedTableLeavesTheCacheAfterItsLastUse() {
+    Definition definition = definition("dropped");
+    cluster.ensure(new NewTopic("dropped", 1, (short) 1));
+    write("dropped", "a", 1, true);
+    TableCache cache = new TableCache(1 << 20);
+    MaterializedTable first;
+    try (TableCache.Lease lease = cache.lease(cluster, definition)) {
+      first = lease.table();
+      cache.evict(definition);
+      Await.until(
+          () -> {
+            lease.table().refresh();
+            return lease.table().rows().size() == 1;
+          },
+          "the table in use is read");
+    }
+
+    try (TableCache.Lease lease = cache.lease(cluster, definition)) {
+      assertThat(lease.table()).isNotSameAs(first);
+    }
+    cache.evict(definition);
   }
 }

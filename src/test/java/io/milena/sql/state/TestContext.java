@@ -22,6 +22,7 @@ final class TestContext implements Processor.Context {
   private final List<Object> key;
   private final NavigableSet<Long> timers = new TreeSet<>();
   private long horizon;
+  private long expiredTime;
 
   TestContext(Object... key) {
     this.key = Arrays.asList(key);
@@ -30,7 +31,7 @@ final class TestContext implements Processor.Context {
   void advance(Processor processor, long time) {
     horizon = time;
     while (timers.floor(time) != null) {
-      timers.pollFirst();
+      expiredTime = timers.pollFirst();
       processor.expire(this);
     }
   }
@@ -78,6 +79,11 @@ final class TestContext implements Processor.Context {
   @Override
   public void expireAt(long time) {
     timers.add(time);
+  }
+
+  @Override
+  public long expiredTime() {
+    return expiredTime;
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Statement;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -81,6 +82,10 @@ class TranslatorTest {
           TABLE x AS SELECT id, k FROM t JOIN u ON r = k                         # ID | K
           TABLE x AS SELECT id, k, r FROM t JOIN u ON r = v->x                   # ID K | R
           TABLE x AS SELECT * FROM w                                             # C | N
+          STREAM x AS SELECT id, n FROM s UNION ALL SELECT id, paid FROM p       # ID | N
+          STREAM x AS SELECT id, n FROM s UNION ALL SELECT paid, id FROM p       # | ID N
+          TABLE x AS SELECT n FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY c ORDER BY n) o FROM s) WHERE o = 1  # C | N
+          TABLE x AS SELECT n FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY c ORDER BY n) o FROM s) WHERE o <= 2 # C O | N
           """)
   void theKeyOfAResultFollowsFromItsQuery(String statement, String columns) {
     Definition sink = CATALOG.translate("CREATE " + statement).sink().definition();
@@ -140,6 +145,19 @@ class TranslatorTest {
     assertThat(output.key())
         .map(index -> output.columns().get(index).name())
         .containsExactly("ID", "C");
+  }
+
+  @Test
+  void eachUseOfANamedQueryCountsItsSources() {
+    String doubling =
+        IntStream.range(0, 40)
+            .mapToObj(i ->
+                ", q%d AS (SELECT n FROM q%d UNION ALL SELECT n FROM q%2$d)".formatted(i + 1, i))
+            .collect(joining());
+
+    assertThatThrownBy(() ->
+            CATALOG.translate("WITH q0 AS (SELECT n FROM s)" + doubling + " SELECT n FROM q40"))
+        .hasMessageContaining("more than 32 sources");
   }
 
   @Test
@@ -220,6 +238,27 @@ class TranslatorTest {
           INSERT INTO p ^SELECT id, n FROM s                               # no value for the column `paid`
           INSERT INTO p SELECT id, n AS paid, ^c FROM s                    # has no column `C`
           INSERT INTO p SELECT id, ^a AS paid FROM s                       # Expected INTEGER
+          SELECT n FROM s UNION ALL SELECT ^id, paid FROM p                # has 2 columns
+          SELECT n FROM s UNION ALL SELECT ^a FROM s                       # CAST
+          SELECT n FROM s UNION ALL SELECT ^r FROM t EMIT CHANGES          # FULL JOIN
+          SELECT n FROM s ^UNION SELECT r FROM t                           # Use UNION ALL
+          SELECT n FROM s LIMIT 1 ^UNION ALL SELECT r FROM t               # in parentheses
+          WITH a AS (SELECT n FROM s), ^a AS (SELECT n FROM s) SELECT * FROM a # Rename one
+          WITH z AS (SELECT n FROM ^z) SELECT * FROM z                     # There is no stream
+          SELECT n FROM s WHERE ^LAG(n) OVER (ORDER BY c) > 1              # subquery in FROM
+          SELECT ^SUM(COUNT(*)) OVER () FROM s GROUP BY c                  # subquery in FROM
+          SELECT ^RANK() OVER (ORDER BY c) FROM s                          # LAG or ROW_NUMBER()
+          SELECT ^SUM(n) OVER (ORDER BY c RANGE 1 HOUR PRECEDING) FROM s   # ORDER BY ROWTIME
+          SELECT ^SUM(n) OVER (ORDER BY ROWTIME) FROM s EMIT CHANGES       # GRACE PERIOD
+          SELECT ^SUM(r) OVER (ORDER BY ROWTIME) FROM t EMIT CHANGES       # as a stream
+          SELECT ^ROW_NUMBER() OVER (ORDER BY n) FROM s EMIT CHANGES       # WHERE n <= 3
+          SELECT LAG(n) OVER (ORDER BY ROWTIME GRACE PERIOD 1 DAY), ^LAG(n) OVER (PARTITION BY c ORDER BY ROWTIME GRACE PERIOD 1 DAY) FROM s EMIT CHANGES # only in their frames
+          SELECT * FROM s ^MATCH_RECOGNIZE (ORDER BY ROWTIME MEASURES n AS m PATTERN (x) DEFINE x AS n > 1) EMIT CHANGES # WITHIN 1 HOUR
+          SELECT * FROM t ^MATCH_RECOGNIZE (ORDER BY ROWTIME MEASURES r AS m PATTERN (x) DEFINE x AS r > 1) # as a stream
+          SELECT * FROM s MATCH_RECOGNIZE (ORDER BY ^c MEASURES n AS m PATTERN (x) DEFINE x AS n > 1)       # ORDER BY ROWTIME
+          SELECT * FROM s MATCH_RECOGNIZE (ORDER BY ROWTIME MEASURES n AS m PATTERN (^x+) DEFINE x AS n > 1) # A B+ C
+          SELECT * FROM s MATCH_RECOGNIZE (ORDER BY ROWTIME MEASURES ^y.n AS m PATTERN (x) DEFINE x AS n > 1) # no variable Y
+          SELECT * FROM s MATCH_RECOGNIZE (ORDER BY ROWTIME MEASURES n AS m PATTERN (x) DEFINE x AS n > ^PREV(n)) # LAST(column, 1)
           """)
   void aRejectedStatementHasAPositionAndASuggestion(String marked, String advice) {
     assertThatThrownBy(() -> CATALOG.translate(marked.replace("^", "")), marked)
