@@ -89,7 +89,10 @@ final class Join {
       plan.markNullable(keys.stream().map(KeyColumn::slot).toList());
     }
     if (isTable && clause.type() != JoinType.INNER) {
-      plan.markOuterJoin();
+      plan.markTransientRows();
+    }
+    if (isTable && clause.type() == JoinType.FULL) {
+      plan.markFullJoin();
     }
     Definition.Kind kind = isTable ? Definition.Kind.TABLE : Definition.Kind.STREAM;
     return new Relation(stage, kind, fields(keys, bounds, time), keys, bounds, time);

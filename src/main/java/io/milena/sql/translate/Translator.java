@@ -162,7 +162,7 @@ public final class Translator {
             columns,
             planner.firstSource().definition(),
             bounds == null ? null : bounds.window(),
-            plan.version());
+            plan);
     return toSink(sink, items.stream().map(Item::term).toList(), sink.definition().timestamp());
   }
 
@@ -260,7 +260,8 @@ public final class Translator {
       Objects.requireNonNull(rows.window()).slots().forEach(slot -> terms.add(Term.of(slot)));
     }
     Source source = planner.firstSource();
-    Slot absent = rows.isTable() || plan.scanCount() > 1 ? null : source.absent();
+    Slot absent =
+        rows.isTable() || plan.scanCount() > 1 || plan.sortsByTime() ? null : source.absent();
     if (absent != null) {
       source.keepTombstones();
     }
