@@ -7,13 +7,14 @@ CREATE STREAM ag_scores (player STRING KEY, game STRING, points INT) WITH (KAFKA
 > ag_scores 4000 null {"game": "go", "points": 1}
 > ag_scores 5000 bo {"game": null, "points": -9}
 
--- Each record emits a row, even an unchanged one. AVG of integers is a DOUBLE. A NULL key is dropped.
+-- Each record emits a row, even an unchanged one. AVG of integers is a DOUBLE. The key of the group NULL is a zero byte.
 CREATE TABLE ag_players AS SELECT player, SUM(points) AS total, AVG(points) AS mean FROM ag_scores GROUP BY player EMIT CHANGES;
 ? AG_PLAYERS
 < 1000 ana {"TOTAL":4,"MEAN":4.0}
 < 3000 bo {"TOTAL":9,"MEAN":9.0}
 < 2000 ana {"TOTAL":5,"MEAN":2.5}
 < 2000 ana {"TOTAL":5,"MEAN":2.5}
+< 4000 \0 {"TOTAL":1,"MEAN":1.0}
 < 5000 bo {"TOTAL":0,"MEAN":0.0}
 SELECT total FROM ag_players WHERE player = 'ana';
 < [5]
@@ -22,6 +23,7 @@ SELECT total FROM ag_players EMIT CHANGES;
 < [9]
 < [5]
 < [5]
+< [1]
 < [0]
 
 -- Only a row that leaves the result is a tombstone, with HAVING and with a constant key.

@@ -166,20 +166,22 @@ class SqlDeliveryIT {
   }
 
   @Test
-  void toleratedErrorsAndNullGroupsAreCounted() throws Exception {
+  void toleratedErrorsAreCountedAndTheGroupNullIsKept() throws Exception {
     createStream("A", 1);
     client.properties().put("errors.tolerance", "all");
     client.execute("CREATE TABLE ${n} AS SELECT k, SUM(CAST(v AS INT)) s FROM ${n}A GROUP BY k");
 
     client.execute("INSERT INTO ${n}A VALUES ('a', 'n/a'), (NULL, '1'), ('a', '2')");
 
-    assertThat(awaitRecords(2).getLast().value()).isEqualTo("{\"S\":2}");
+    assertThat(awaitRecords(3))
+        .extracting(ConsumerRecord::value)
+        .containsExactly("{\"S\":0}", "{\"S\":1}", "{\"S\":2}");
     awaitCounter("expressionErrors", 1);
-    awaitCounter("skippedRecords", 1);
+    awaitCounter("skippedRecords", 0);
     assertThat(SqlServerProcess.rows(client, "SELECT v FROM ${n}A WHERE CAST(v AS INT) IS NULL"))
         .containsExactly(
             "[\"n/a\"]", "Errors made 1 value NULL. The first error is: 'n/a' is not a number.");
-    assertThat(SqlServerProcess.rows(client, "SELECT CAST(k AS INT) FROM ${n}"))
+    assertThat(SqlServerProcess.rows(client, "SELECT CAST(k AS INT) FROM ${n} WHERE s = 2"))
         .containsExactly(
             "[null]", "Errors made 1 value NULL. The first error is: 'a' is not a number.");
   }

@@ -54,6 +54,9 @@ public final class SqlServerProcess implements AutoCloseable {
   /** A setting for the nodes of tests whose records have timestamps in 1970. */
   static final String NO_RETENTION = "log.retention.ms=-1";
 
+  /** A commit marker would roll a segment from 1970, whose updates compaction would then remove. */
+  private static final String NO_ROLLING = "log.roll.ms=" + Duration.ofDays(36_500).toMillis();
+
   private static SqlServerProcess shared;
 
   private final ServerDirectory directory;
@@ -97,7 +100,8 @@ public final class SqlServerProcess implements AutoCloseable {
       SqlServerProcess server =
           new SqlServerProcess(
               home.resolve("server"),
-              NodeProcesses.start(home.resolve("node"), "milena.http=127.0.0.1:0", NO_RETENTION)
+              NodeProcesses.start(
+                      home.resolve("node"), "milena.http=127.0.0.1:0", NO_RETENTION, NO_ROLLING)
                   .bootstrap());
       server.start();
       shared = server;

@@ -92,6 +92,7 @@ final class SqlSession implements AutoCloseable {
   List<String> records(String topic) {
     return server.consume(topic).stream()
         .map(r -> r.timestamp() + " " + r.key() + " " + r.value())
+        .map(text -> text.replace("\0", "\\0"))
         .toList();
   }
 

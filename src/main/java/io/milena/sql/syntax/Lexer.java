@@ -17,6 +17,8 @@ final class Lexer {
 
   private static final Pattern SYMBOL = Pattern.compile("(?s)->|=>|:=|<>|!=|<=|>=|\\|\\||.");
 
+  private static final Pattern LINE_END = Pattern.compile("[\\r\\n]");
+
   private final String text;
   private int offset;
   private int line;
@@ -67,8 +69,8 @@ final class Lexer {
       if (Character.isWhitespace(next) || Character.isSpaceChar(next) || next == '\uFEFF') {
         advanceTo(offset + 1);
       } else if (text.startsWith("--", offset)) {
-        int end = text.indexOf('\n', offset);
-        advanceTo(end < 0 ? text.length() : end);
+        Matcher lineEnd = LINE_END.matcher(text);
+        advanceTo(lineEnd.find(offset) ? lineEnd.start() : text.length());
       } else if (text.startsWith("/*", offset) && text.indexOf("*/", offset + 2) >= 0) {
         advanceTo(text.indexOf("*/", offset + 2) + 2);
       } else {
@@ -99,7 +101,9 @@ final class Lexer {
 
   private void advanceTo(int end) {
     for (; offset < end; offset++) {
-      boolean isNewline = text.charAt(offset) == '\n';
+      boolean isNewline =
+          text.charAt(offset) == '\n'
+              || (text.charAt(offset) == '\r' && !text.startsWith("\n", offset + 1));
       line += isNewline ? 1 : 0;
       column = isNewline ? 1 : column + 1;
     }

@@ -174,7 +174,7 @@ final class OverWindows implements Binder.Extension {
                 : Aggregates.super.arrivalOrder();
           }
 
-          /** The peers in a range have no order, and only exact sums do not depend on it. */
+          // The peers in a range have no order, and only exact sums do not depend on it.
           @Override
           public boolean retractsRows() {
             return isRange;

@@ -18,6 +18,14 @@ class ScriptTest {
   }
 
   @Test
+  void aCommentEndsWithAnyKindOfLineEnd() {
+    assertThat(Script.split("-- a\r-- b\r\nSHOW TOPICS;"))
+        .containsExactly(new Entry("SHOW TOPICS", new Position(3, 1)));
+    assertThat(Script.split("-- a\rSHOW TOPICS;"))
+        .containsExactly(new Entry("SHOW TOPICS", new Position(2, 1)));
+  }
+
+  @Test
   void textIsCompleteAfterItsLastSemicolon() {
     assertThat(Script.isComplete("SHOW TOPICS; -- done")).isTrue();
     assertThat(Script.isComplete(" -- nothing")).isTrue();
