@@ -16,6 +16,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class AddedPartitionsTest {
@@ -56,6 +58,40 @@ class AddedPartitionsTest {
         consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
       }
       assertThat(values).containsExactly("early");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  void aGroupThatHasNotCommittedYetSkipsNothingEither(String protocol, @TempDir Path data)
+      throws Exception {
+    try (TestNode node = TestNode.start(data);
+        Admin admin = node.admin();
+        var consumer =
+            node.consumer(
+                Map.of(
+                    "group.id",
+                    "new",
+                    "group.protocol",
+                    protocol,
+                    "enable.auto.commit",
+                    "false"))) {
+      TestNode.createTopics(
+          admin,
+          List.of(node),
+          List.of(new NewTopic("t", 1, (short) 1), new NewTopic("u", 1, (short) 1)));
+      consumer.subscribe(List.of("t"));
+      while (consumer.assignment().isEmpty()) {
+        var _ = consumer.poll(Duration.ofMillis(100));
+      }
+
+      for (String topic : List.of("u", "t")) {
+        admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(2))).all().get();
+      }
+
+      Await.until(() -> !offsets(admin, "new").isEmpty(), "the group has an offset");
+      assertThat(offsets(admin, "new"))
+          .isEqualTo(Map.of(new TopicPartition("t", 1), new OffsetAndMetadata(0)));
     }
   }
 

@@ -470,7 +470,12 @@ public final class Group implements CoordinatorStateMachine {
 
   private List<GroupRecord> startsOfAddedPartitions(Map<Uuid, Integer> counts, long wallClockMs) {
     Map<TopicPartition, CommittedOffset> starts =
-        AddedPartitions.starts(counts, context.offsets(), context.metadata(), wallClockMs);
+        AddedPartitions.starts(
+            counts,
+            context.offsets(),
+            protocol::consumesByOffsets,
+            context.metadata(),
+            wallClockMs);
     appends.forEachOffset((partition, _) -> starts.remove(partition));
     // A link stops copying the offsets of a group once anything else has changed them.
     if (state() == GroupState.EMPTY) {

@@ -142,6 +142,11 @@ public interface GroupProtocol {
   /** Returns whether a member may be consuming the topic, so that its offsets must be kept. */
   boolean isSubscribed(String topic);
 
+  /** Returns whether a member is known to read the topic from the group's committed offsets. */
+  default boolean consumesByOffsets(String topic) {
+    return isSubscribed(topic);
+  }
+
   /**
    * Returns the wall-clock time from which the retention of an offset of a topic that is not
    * subscribed is counted, or empty if offsets cannot expire at present (KIP-211).

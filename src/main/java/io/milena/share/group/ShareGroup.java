@@ -585,6 +585,11 @@ public final class ShareGroup implements GroupProtocol {
   }
 
   @Override
+  public boolean consumesByOffsets(String topic) {
+    return false;
+  }
+
+  @Override
   public OptionalLong retainedSinceMs(CommittedOffset offset) {
     return OptionalLong.empty();
   }

@@ -255,6 +255,11 @@ public final class ClassicGroup implements GroupProtocol {
             .orElse(members.isConsumerGroup());
   }
 
+  @Override
+  public boolean consumesByOffsets(String topic) {
+    return rebalance.subscribedTopics().isPresent() && isSubscribed(topic);
+  }
+
   /**
    * For an empty group, the retention period starts when the group became empty. For a simple
    * consumer or a stable group of consumers, it starts at the commit.

@@ -336,7 +336,8 @@ public abstract class AbstractRebalancer<M extends Member, T> {
     context.write(records.targetEpoch().key(), new TargetEpoch(state.epoch(), now.wallClockMs()));
     // The previous counts also cover the topics whose last subscriber has just left. The
     // event about added partitions does not suffice, because it can arrive after this assignment.
-    AddedPartitions.starts(assignedCounts, context.offsets(), context.metadata(), now.wallClockMs())
+    AddedPartitions.starts(
+            assignedCounts, context.offsets(), _ -> true, context.metadata(), now.wallClockMs())
         .forEach(context::writeOffset);
     assignedCounts = partitionCounts;
   }
