@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
@@ -66,12 +67,15 @@ final class HealthEndpoints {
   private final Semaphore waiters = new Semaphore(WAITERS_MAX);
   private final ReadinessCheck readiness;
 
-  private @Nullable CompletableFuture<Map<Integer, List<Integer>>> unreachableVoters;
+  /** The result of the query that has been scheduled, but has not begun. */
+  private @Nullable CompletableFuture<Map<Integer, List<Integer>>> nextQuery;
+
   private long queriedNanos;
 
   private HealthEndpoints(HttpNode node) {
     this.node = node;
     this.readiness = new ReadinessCheck(node.identity().nodeId());
+    this.queriedNanos = node.clock().monotonicNanos();
   }
 
   /**
@@ -208,24 +212,35 @@ final class HealthEndpoints {
 
   /**
    * Queries the nodes for the voters that they cannot reach, which also shows which nodes respond.
-   * Requests share a recent query, because anyone may send them.
+   * Requests share the next query, because anyone may send them. An earlier one could vouch for a
+   * node that has hung since.
    */
   private synchronized CompletionStage<Map<Integer, List<Integer>>> unreachableVoters() {
     if (node.metadata().image().members().size() <= 1) {
       return CompletableFuture.completedStage(Map.of());
     }
-    long nowNanos = node.clock().monotonicNanos();
-    if (unreachableVoters == null
-        || (unreachableVoters.isDone() && nowNanos - queriedNanos >= Durations.toNanos(POLL_MS))) {
-      queriedNanos = nowNanos;
-      unreachableVoters =
-          NodeDiagnosticsClient.queryMembers(
-              node.nodes(),
-              node.metadata().image(),
-              UnreachableVotersApi.RPC,
-              UnreachableVotersApi.Response::voters);
+    if (nextQuery == null) {
+      long ageMs = Duration.ofNanos(node.clock().monotonicNanos() - queriedNanos).toMillis();
+      nextQuery =
+          CompletableFuture.supplyAsync(
+                  this::query, node.clock().delayed(Math.max(1, POLL_MS - ageMs)))
+              .thenCompose(Function.identity());
     }
-    return node.clock().completeOnTimeout(unreachableVoters.copy(), Map.of(), QUERY_TIMEOUT);
+    return nextQuery.copy();
+  }
+
+  private synchronized CompletionStage<Map<Integer, List<Integer>>> query() {
+    nextQuery = null;
+    queriedNanos = node.clock().monotonicNanos();
+    return node.clock()
+        .completeOnTimeout(
+            NodeDiagnosticsClient.queryMembers(
+                node.nodes(),
+                node.metadata().image(),
+                UnreachableVotersApi.RPC,
+                UnreachableVotersApi.Response::voters),
+            Map.of(),
+            QUERY_TIMEOUT);
   }
 
   private static HttpResponse describe(StopImpact impact) {
