@@ -1,8 +1,13 @@
 package io.milena.node;
 
+import static org.apache.kafka.common.security.auth.SecurityProtocol.PLAINTEXT;
+
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
 import io.milena.node.disks.DataDirectory;
+import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
@@ -11,23 +16,34 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
- * Records whether a node enforces permissions, so that a forgotten configuration file or variable
- * cannot open its data to everybody. Releases before 0.6.0 kept no record, so their certificates of
- * secure mode and their ACLs count as one.
+ * Records how a node is protected, so that a forgotten configuration file or variable cannot open
+ * its data to everybody. Releases before 0.6.0 kept no record, so their certificates of secure
+ * mode, their ACLs and their registered listeners count as one.
  */
 final class AccessControlMarker {
 
   private static final String FILE = "access-control";
   private static final String AUTHORIZER = "authorizer.class.name";
-  private static final String ENFORCED = "enforced\n";
-  private static final String OPEN = "open\n";
+
+  /** The node has an authorizer. */
+  private static final String ENFORCED = "enforced";
+
+  /** The node has no authorizer, but each of its listeners uses TLS or SASL. */
+  private static final String GUARDED = "guarded";
+
+  private static final String OPEN = "open";
 
   private final NodeConfig config;
   private final Path file;
   private final Optional<String> recorded;
   private final boolean isOfEarlierRelease;
+  private volatile boolean wasRegisteredAsGuarded;
 
   /**
    * Reads the record of the previous start.
@@ -40,7 +56,7 @@ final class AccessControlMarker {
     try {
       recorded =
           Files.exists(file)
-              ? Optional.of(Files.readString(file, StandardCharsets.ISO_8859_1))
+              ? Optional.of(Files.readString(file, StandardCharsets.ISO_8859_1).strip())
               : Optional.empty();
     } catch (IOException failure) {
       throw new StartupException(
@@ -53,32 +69,67 @@ final class AccessControlMarker {
   /**
    * Checks the settings against those of the previous start.
    *
-   * @throws StartupException if that start had an authorizer, and this one omits the setting
+   * @throws StartupException if they remove its protection, and the authorizer's setting is absent
    */
   void check() {
-    String state = recorded.orElse(OPEN);
-    if (!state.equals(OPEN) && !state.equals(ENFORCED) && !config.kafka().containsKey(AUTHORIZER)) {
-      throw StartupException.wrongConfiguration(
-          "%s is corrupt, so it is unknown whether this node has enforced permissions: specify the --secure, --config FILE or -o options of its last start or, if it was open, start once with -o %s="
-              .formatted(file, AUTHORIZER));
-    }
     Path trusted =
         SecuredDefaults.directory(config.dataDirectory()).resolve(SecuredDefaults.TRUSTED);
-    requireSettingIf(isOfEarlierRelease ? Files.exists(trusted) : state.equals(ENFORCED));
-  }
-
-  /** Like {@link #check()}, but with the metadata, before the node serves any client. */
-  void check(MetadataImage image) {
-    requireSettingIf(
-        isOfEarlierRelease && !config.isControllerOnly() && !image.security().acls().isEmpty());
-  }
-
-  private void requireSettingIf(boolean hasEnforced) {
-    if (hasEnforced && !config.kafka().containsKey(AUTHORIZER)) {
-      throw StartupException.wrongConfiguration(
-          "the node of %s has enforced permissions so far, but these settings would open its data to everybody: add the --secure, --config FILE or -o options of its last start. To stop enforcing permissions, start once with -o %s="
-              .formatted(config.dataDirectory(), AUTHORIZER));
+    String previous =
+        recorded.orElse(isOfEarlierRelease && Files.exists(trusted) ? ENFORCED : OPEN);
+    if (opens(previous)) {
+      throw refusal(previous);
     }
+  }
+
+  /** Notes the node's previous registration, which its next one replaces. */
+  void watch(MetadataService metadata, int nodeId, Uuid incarnation) {
+    Consumer<MetadataImage> note =
+        image -> {
+          NodeImage node = image.nodes().get(nodeId);
+          if (node != null && !node.incarnation().equals(incarnation)) {
+            wasRegisteredAsGuarded =
+                node.endpoints().stream()
+                    .noneMatch(it -> it.securityProtocol().equals(PLAINTEXT.name));
+          }
+        };
+    if (isOfEarlierRelease) {
+      metadata.subscribe((_, image) -> note.accept(image));
+      note.accept(metadata.image());
+    }
+  }
+
+  /** Like {@link #check()}, but after the registration, and before the node serves any client. */
+  void check(MetadataImage image) {
+    boolean hasAcls = !config.isControllerOnly() && !image.security().acls().isEmpty();
+    String previous = hasAcls ? ENFORCED : wasRegisteredAsGuarded ? GUARDED : OPEN;
+    if (isOfEarlierRelease && opens(previous)) {
+      write(previous);
+      throw refusal(previous);
+    }
+  }
+
+  private boolean opens(String previous) {
+    return !config.kafka().containsKey(AUTHORIZER)
+        && !previous.equals(OPEN)
+        && (!previous.equals(GUARDED) || listeners().allMatch(PLAINTEXT::equals));
+  }
+
+  private Stream<SecurityProtocol> listeners() {
+    return config.listeners().all().stream().map(KafkaListener::protocol);
+  }
+
+  private StartupException refusal(String previous) {
+    String cause =
+        switch (previous) {
+          case ENFORCED ->
+              "the node of %s has enforced permissions so far".formatted(config.dataDirectory());
+          case GUARDED ->
+              "the node of %s has required TLS or SASL so far".formatted(config.dataDirectory());
+          default -> file + " is corrupt, so the node may have been secured so far";
+        };
+    return StartupException.wrongConfiguration(
+        "%s, but these settings would open its data to everybody: specify the --secure, --config FILE or -o options of its last start. To open it, start once with -o %s="
+            .formatted(cause, AUTHORIZER));
   }
 
   /**
@@ -87,11 +138,18 @@ final class AccessControlMarker {
    * @throws StartupException if the data directory is not writable
    */
   void update() {
-    String current = config.kafka(AUTHORIZER, "").isBlank() ? OPEN : ENFORCED;
+    String current =
+        !config.kafka(AUTHORIZER, "").isBlank()
+            ? ENFORCED
+            : listeners().anyMatch(PLAINTEXT::equals) ? OPEN : GUARDED;
+    if (!recorded.equals(Optional.of(current))) {
+      write(current);
+    }
+  }
+
+  private void write(String state) {
     try {
-      if (!recorded.equals(Optional.of(current))) {
-        AtomicFileWriter.write(file, current);
-      }
+      AtomicFileWriter.write(file, state + "\n");
     } catch (IOException failure) {
       throw new StartupException(
           "cannot update %s: check that its disk is writable and has space (%s)"

@@ -170,6 +170,7 @@ final class NodeStarter {
 
     Services services =
         new ServiceFactory(incarnation, stack).create(system, Features.groupTypes(features));
+    marker.watch(services.metadata(), nodeId, incarnation.self().incarnation());
     var revocations = RevocationFollower.start(config, services.metadata(), threads.io());
     cluster.connect(services.member());
     // Requests in flight fail quickly, instead of retrying, once these clients have been closed.

@@ -2,9 +2,11 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.network.TestCertificates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
@@ -56,6 +58,23 @@ class AccessControlMarkerTest {
 
     assertRefusesToOpen(data);
     TestNode.start(data, enforcing).close();
+  }
+
+  @Test
+  void aNodeThatRequiresCertificatesOpensOnlyOnRequest(@TempDir Path directory) throws Exception {
+    Path data = directory.resolve("data");
+    Map<String, String> mutual = new HashMap<>(new TestCertificates(directory, "ca").of("node"));
+    mutual.put("listeners", "SSL://127.0.0.1:0");
+    mutual.put("ssl.client.auth", "required");
+    TestNode.start(data, mutual).close();
+
+    assertRefusesToOpen(data);
+    removeMarkerAsInEarlierReleases(data);
+    assertRefusesToOpen(data);
+    assertRefusesToOpen(data); // The first attempt has replaced the registration.
+
+    TestNode.start(data, mutual).close();
+    TestNode.start(data, Map.of("authorizer.class.name", "")).close();
   }
 
   private static void removeMarkerAsInEarlierReleases(Path data) throws IOException {

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *                         unless log.dirs specifies other directories
  * DIR/metadata/           the journal and snapshots of the metadata quorum
  * DIR/metadata-marker     how far that journal reaches, by which the node recognizes corruption of it
- * DIR/access-control      whether the node enforces permissions
+ * DIR/access-control      whether the node enforces permissions, or requires TLS or SASL
  * DIR/scrub-cursor        the progress of scrubbing
  * DIR/tier-inherited.conf the settings that a restored cluster has inherited from its backup
  * DIR/milena.conf         this node's own settings, see {@link io.milena.node.joining.FirstStart}
