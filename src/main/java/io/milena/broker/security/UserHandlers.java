@@ -14,9 +14,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
@@ -122,6 +124,10 @@ public final class UserHandlers {
                   "Users cannot delete themselves, because no administrator might remain:"
                       + " authenticate as another user who has Alter on the cluster"));
     }
+    Set<String> updated =
+        request.upsertions().stream()
+            .map(ScramCredentialUpsertion::name)
+            .collect(Collectors.toSet());
     return metadata
         .submit(context.tenant(), new MetadataCommand.AlterScramCredentials(changes))
         .thenApply(reply -> {
@@ -130,7 +136,11 @@ public final class UserHandlers {
               .forEach(result -> {
                 if (result.isDone()) {
                   AuditLog.changed(
-                      context, "changed the SCRAM credentials of user '" + result.key() + "'");
+                      context,
+                      "%s SCRAM credentials of user '%s'"
+                          .formatted(
+                              updated.contains(result.key()) ? "changed the" : "deleted",
+                              result.key()));
                 }
                 results.add(
                     new AlterUserScramCredentialsResult()
