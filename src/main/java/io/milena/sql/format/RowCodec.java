@@ -7,7 +7,6 @@ import io.milena.schema.data.InvalidValue;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
-import io.milena.sql.model.Format;
 import io.milena.sql.model.Names;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimestampColumn;
@@ -60,7 +59,10 @@ public final class RowCodec {
   /** The window that follows each key, or null if there is none or it is in the key's fields. */
   private final @Nullable Window appendedWindow;
 
-  /** Encodes NULL if a key is only the value of its column, because compaction needs a key. */
+  /**
+   * Encodes NULL if a key is only the value of its column, because compaction needs a key. A sink
+   * would take JSON's null for a missing key, and append each update as another row.
+   */
   private final byte @Nullable [] nullKey;
 
   /** The invalid columns of the record that is being decoded. */
@@ -77,10 +79,7 @@ public final class RowCodec {
     this.definition = definition;
     this.keys = Layout.of(definition, true).codec(schemas);
     this.values = requireNonNull(Layout.of(definition, false).codec(schemas));
-    this.nullKey =
-        !definition.hasNullableKey()
-            ? null
-            : definition.keyFormat() == Format.JSON ? Utils.utf8("null") : new byte[] {0};
+    this.nullKey = definition.hasNullableKey() ? new byte[] {0} : null;
     boolean hasWindowFields = Layout.hasWindowFields(definition);
     this.appendedWindow = hasWindowFields ? null : definition.window();
     this.keyIndexes =
