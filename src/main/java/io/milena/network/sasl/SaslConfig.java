@@ -338,13 +338,13 @@ public final class SaslConfig {
     return value == null ? otherwise : Long.parseLong(value.strip());
   }
 
-  /** Returns the custom callback handler of a mechanism, which Kafka requires to be prefixed. */
   /** Returns whether a mechanism's credentials can end without any sign to this node. */
   private boolean isExternal(String mechanism) {
     return mechanism.equals(GSSAPI)
         || (isByPassword(mechanism) && handlerClass(mechanism).isPresent());
   }
 
+  /** Returns the custom callback handler of a mechanism, which Kafka requires to be prefixed. */
   private Optional<String> handlerClass(String mechanism) {
     return Optional.ofNullable(
             settings.get(ListenerName.saslMechanismPrefix(mechanism) + SERVER_HANDLER))
