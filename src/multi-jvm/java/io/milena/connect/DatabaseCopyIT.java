@@ -344,6 +344,7 @@ class DatabaseCopyIT {
     awaitCause(sink, "no topic to read");
     assertThat(chain.status(sink).path("state").asText()).isEqualTo("WAITING");
     awaitCheck("A topic was deleted (" + copy.topic(), "deleted with its rows");
+    assertThat(verify(1, sink)).containsExactly("UNKNOWN 0 0 0 0");
 
     chain.killWorker(worker);
     chain.milena(0, "topics create --config cleanup.policy=compact " + copy.topic());
@@ -574,6 +575,32 @@ class DatabaseCopyIT {
     chain.await(
         () -> chain.status(copy.name + "-sink").at("/health/delay_seconds").asLong() == 0,
         "the delay ends");
+    copy.remove();
+  }
+
+  @Test
+  void aNullKeyStopsASinkAndARepairLeavesItsRows() throws Exception {
+    Copy copy = new Copy("nokey", Database.POSTGRES);
+    String sink = copy.name + "-sink";
+    String byName =
+        copy.sink()
+                .replace("record_key", "record_value")
+                .replace("delete.enabled = true", "delete.enabled = false")
+            + "\nprimary.key.fields = name\n";
+    copy.sql(
+        "CREATE TABLE $ (id int PRIMARY KEY, name text, n int); INSERT INTO $ VALUES (1, 'a', 1)");
+    copy.apply(copy.source(), byName);
+    copy.awaitEqual("id, n");
+    copy.sql("INSERT INTO $ VALUES (2, NULL, 2); INSERT INTO $ VALUES (3, 'c', 3)");
+    assertThat(awaitCause(sink, "the key column name is NULL")).contains("COALESCE");
+
+    copy.sql("UPDATE $_copy SET n = 7");
+    assertThat(chain.milena(1, "connect verify --repair " + sink))
+        .contains("cannot be repaired until it continues");
+    assertThat(copy.sql("SELECT n FROM $_copy WHERE id = 1")).as("no replay").isEqualTo("7");
+
+    copy.apply(copy.source(), byName + "errors.tolerance = all\n");
+    chain.await(() -> copy.sql("SELECT count(*) FROM $_copy").equals("2"), "the sink continues");
     copy.remove();
   }
 

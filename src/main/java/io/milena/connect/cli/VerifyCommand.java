@@ -84,8 +84,7 @@ final class VerifyCommand implements Callable<Integer> {
             .forEach(line -> output.line(Utf8.printable(each.copy() + ": " + line)));
       }
     }
-    if (!repairs
-        && results.stream().anyMatch(each -> each.outcome() == Comparison.Outcome.DIFFERENT)) {
+    if (!repairs && results.stream().anyMatch(Comparison::needsRepair)) {
       output.note("'bin/milena connect verify %s --repair' makes the copies equal".formatted(name));
     }
     return results.stream().allMatch(Comparison::isEqual) ? ExitCode.OK : ExitCode.FAILURE;

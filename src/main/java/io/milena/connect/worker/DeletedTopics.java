@@ -60,7 +60,8 @@ record DeletedTopics(List<String> missing, List<String> replaced) {
               .formatted(
                   names(replaced),
                   ExactCopy.isJdbcSink(settings)
-                      ? "run " + repair
+                      ? "run %s. If the types have changed, drop the sink's table first"
+                          .formatted(repair)
                       : "empty the sink's destination and run 'bin/milena connect reset %s'"
                           .formatted(name)));
     }

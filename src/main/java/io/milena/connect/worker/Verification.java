@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
@@ -153,13 +154,21 @@ final class Verification {
   private List<Comparison> ofSink(String name)
       throws SQLException, InterruptedException, ExecutionException {
     List<Comparison> results = compareSink(name);
+    KnownTopics known = new KnownTopics(runtime, name);
     if (results.stream().allMatch(Comparison::isEqual)) {
-      new KnownTopics(runtime, name)
-          .forget(topic ->
-              results.stream()
-                  .anyMatch(each -> List.of(each.source().split(", ")).contains(topic)));
+      known.forget(topic ->
+          results.stream().anyMatch(each -> List.of(each.source().split(", ")).contains(topic)));
     }
-    return results;
+    Map<String, String> settings = runtime.resolved(name);
+    try (Admin admin = runtime.admin(settings)) {
+      List<Comparison> all = new ArrayList<>(results);
+      for (String topic :
+          known.update(settings, List.of(), KnownTopics.existing(admin)).missing()) {
+        all.add(
+            Comparison.unknown(topic, name, "the topic was deleted, and the sink keeps its rows"));
+      }
+      return all;
+    }
   }
 
   private List<Comparison> compareSink(String name)
@@ -168,8 +177,7 @@ final class Verification {
     try (LoaderSwap _ = worker.herder().plugins().withClassLoader(runtime.loader(settings));
         SinkComparison comparison = new SinkComparison(runtime, settings)) {
       List<Comparison> results = comparison.run();
-      if (!repairs
-          || results.stream().noneMatch(each -> each.outcome() == Comparison.Outcome.DIFFERENT)) {
+      if (!repairs || results.stream().noneMatch(Comparison::needsRepair)) {
         return results;
       }
       String obstacle = obstacle(settings, results);

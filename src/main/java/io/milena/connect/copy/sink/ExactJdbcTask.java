@@ -48,6 +48,7 @@ public final class ExactJdbcTask extends SinkTask {
   private boolean isExact;
   private boolean isKnown;
   private boolean evolves;
+  private boolean upserts;
   private long columnsReadNanos;
 
   public ExactJdbcTask(SinkTask debezium) {
@@ -70,6 +71,7 @@ public final class ExactJdbcTask extends SinkTask {
   public void start(Map<String, String> settings) {
     isExact = ExactCopy.isEnabled(settings);
     evolves = "basic".equalsIgnoreCase(settings.get("schema.evolution"));
+    upserts = "upsert".equalsIgnoreCase(settings.get("insert.mode"));
     database = new SinkDatabase(settings, database.plugin());
     isKnown = database.isKnown();
     rows = new SinkRows(settings);
@@ -130,6 +132,9 @@ public final class ExactJdbcTask extends SinkTask {
         checked.add(record);
       }
       return;
+    }
+    if (upserts) {
+      rows.requireCompleteKey(record);
     }
     List<Field> missing = missing(record, columns);
     if (evolves && !missing.isEmpty()) {

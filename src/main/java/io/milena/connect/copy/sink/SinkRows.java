@@ -117,6 +117,24 @@ public final class SinkRows {
         .toList();
   }
 
+  /**
+   * Checks the primary key of a record from {@link #of}.
+   *
+   * @throws DataException if one of its fields is NULL
+   */
+  void requireCompleteKey(SinkRecord record) {
+    if (!keyMode.startsWith("record_")) {
+      return;
+    }
+    for (String field : keyFieldsOf(record)) {
+      if (partsOf(record).getFirst().getWithoutDefault(field) == null) {
+        throw new DataException(
+            "the key column %s is NULL, which a primary key cannot be: replace it with COALESCE in a new query, or set errors.tolerance = all to keep such records as dead letters"
+                .formatted(field));
+      }
+    }
+  }
+
   /** Returns whether the sink writes a field, according to its lists of fields. */
   public boolean writes(String topic, String field) {
     Predicate<List<String>> names =

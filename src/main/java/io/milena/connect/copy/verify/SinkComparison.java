@@ -55,9 +55,10 @@ public final class SinkComparison implements AutoCloseable {
                   + " strategies and with primary.key.mode = record_key or record_value"));
     }
     Map<TopicPartition, Long> start = worker.ends(settings, Backlog.isReadBy(settings));
+    boolean hasCaughtUp;
     try (PipelineReader reader = new PipelineReader(worker, settings)) {
       reader.awaitTransactions(start);
-      awaitSink(start);
+      hasCaughtUp = awaitSink(start);
       reader.readTo(start, record -> add(reader, record, start));
       if (tables.isEmpty()) {
         start
@@ -73,6 +74,10 @@ public final class SinkComparison implements AutoCloseable {
     }
     List<Comparison> results = new ArrayList<>();
     tables.values().forEach(table -> results.add(table.result(name)));
+    if (!hasCaughtUp) {
+      results.replaceAll(
+          each -> each.isEqual() ? each : each.with(each.outcome(), Comparison.STALLED));
+    }
     if (invalidRecords > 0) {
       results.add(
           Comparison.unknown(topics, name, invalidRecords + " of the records are not rows"));
@@ -87,7 +92,8 @@ public final class SinkComparison implements AutoCloseable {
     }
   }
 
-  private void awaitSink(Map<TopicPartition, Long> ends) throws InterruptedException {
+  /** Returns whether the sink has reached the offsets, or false once it makes no progress. */
+  private boolean awaitSink(Map<TopicPartition, Long> ends) throws InterruptedException {
     try (Backlog backlog = new Backlog(worker, settings)) {
       List<Long> before = List.of();
       for (long progressNanos = System.nanoTime();
@@ -100,11 +106,12 @@ public final class SinkComparison implements AutoCloseable {
                 .sorted()
                 .toList();
         if (waiting.isEmpty()) {
-          return;
+          return true;
         }
         progressNanos = waiting.equals(before) ? progressNanos : System.nanoTime();
         before = waiting;
       }
+      return false;
     }
   }
 

@@ -24,6 +24,11 @@ public record Comparison(
     List<String> examples,
     String note) {
 
+  /** The note for a sink whose repair would stop halfway, and leave its rows in an older state. */
+  public static final String STALLED =
+      "the sink has stopped before the end of its topics, and cannot be repaired until it"
+          + " continues: see 'bin/milena connect status'";
+
   /** Whether the copy equals its source. */
   public enum Outcome {
     EQUAL,
@@ -42,6 +47,11 @@ public record Comparison(
   /** Returns whether the copy is known to equal its source. */
   public boolean isEqual() {
     return outcome == Outcome.EQUAL || outcome == Outcome.REPAIRED;
+  }
+
+  /** Returns whether the copy differs, and its pipeline could write it again. */
+  public boolean needsRepair() {
+    return outcome == Outcome.DIFFERENT && !note.contains(STALLED);
   }
 
   /** Returns this result with another outcome, and with a further note unless that is empty. */
