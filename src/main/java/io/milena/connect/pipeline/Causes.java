@@ -53,6 +53,10 @@ public final class Causes {
               "Set snapshot.mode = recovery if no table schema has changed since, or run"
                   + " 'bin/milena connect reset' to copy everything again"),
           new Remedy(
+              "io\\.debezium\\.text\\.ParsingException: Trying to",
+              "The source has applied this statement before a restart: delete its schema history"
+                  + " topic, and run 'bin/milena connect reset NAME' to copy everything again"),
+          new Remedy(
               INCOMPATIBLE,
               "Once the subject's readers can"
                   + " handle the change, set its compatibility to NONE (PUT /config/SUBJECT at the"

@@ -69,6 +69,7 @@ public final class TableCapture implements AutoCloseable {
   private final Map<String, Schema> schemas = new HashMap<>();
   private final Map<String, Set<String>> columns = new HashMap<>();
   private final Map<String, String> requests = new TreeMap<>();
+  private final StatementOffsets statementOffsets = new StatementOffsets();
   private final long startNanos = System.nanoTime();
 
   /** The end offsets of the topics when the latest snapshot, copy or truncation began. */
@@ -213,13 +214,14 @@ public final class TableCapture implements AutoCloseable {
     if (isInSnapshot()) {
       processInSnapshot(record, event, batch);
     } else if (heartbeatTopic.equals(record.topic())) {
-      batch.add(carrying(record));
+      batch.add(carrying(statementOffsets.corrected(record)));
     } else if (statement != null) {
       watch.executed(statement);
       steps.addAll(watch.store());
       // A failure of the next change must not discard this offset. Debezium would then add the
       // statement to its history a second time.
-      steps.add(Step.writing(List.of(writesStatements ? record : carrying(record))));
+      SourceRecord passed = statementOffsets.ofStatement(record);
+      steps.add(Step.writing(List.of(writesStatements ? passed : carrying(passed))));
     } else if (event != null && event.operation().equals("t") && deletes) {
       truncate(record, event.table());
     } else if (event != null && addSteps(record, event)) {
@@ -486,9 +488,14 @@ public final class TableCapture implements AutoCloseable {
   }
 
   private static SourceRecord withoutOffset(SourceRecord record, Map<String, ?> partition) {
+    return withOffset(record, partition, null);
+  }
+
+  static SourceRecord withOffset(
+      SourceRecord record, Map<String, ?> partition, @Nullable Map<String, ?> offset) {
     return new SourceRecord(
         partition,
-        null,
+        offset,
         record.topic(),
         record.kafkaPartition(),
         record.keySchema(),
