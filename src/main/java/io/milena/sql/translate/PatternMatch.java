@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Translates MATCH_RECOGNIZE to Flink's. Each navigation, such as {@code LAST(a.price, 1)}, and
- * each aggregate is a slot that stands for its SQL, so the expressions around them are routines.
+ * each aggregate is a slot that represents its SQL, so the expressions around them are routines.
  */
 final class PatternMatch {
   /** Flink creates a state of its automaton for each counted row. */
