@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -32,7 +33,7 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 /**
  * Gives operations access to the groups of any Kafka-compatible server, through its standard APIs.
  */
-public final class AdminGroupAccess implements GroupAccess {
+public sealed class AdminGroupAccess implements GroupAccess permits BatchedGroupAccess {
   private final Connection connection;
   private final Admin admin;
   private final Output output;
@@ -131,8 +132,12 @@ public final class AdminGroupAccess implements GroupAccess {
 
   @Override
   public Map<TopicPartition, Long> committed(String group) {
+    return committed(group, admin.listConsumerGroupOffsets(group));
+  }
+
+  static Map<TopicPartition, Long> committed(String group, ListConsumerGroupOffsetsResult result) {
     return awaitOffsets(
-        admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata(),
+        result.partitionsToOffsetAndMetadata(group),
         OffsetAndMetadata::offset,
         "read the offsets of group '" + group + "'");
   }
@@ -197,7 +202,9 @@ public final class AdminGroupAccess implements GroupAccess {
   @Override
   public Set<TopicPartition> drained(
       Map<TopicPartition, Long> positions, Map<TopicPartition, Long> ends) {
-    return TransactionMarkers.withoutRecords(connection, positions, ends);
+    try (TransactionMarkers markers = new TransactionMarkers(connection)) {
+      return markers.withoutRecords(positions, ends);
+    }
   }
 
   /** Waits for a result in which null means that a partition has no offset. */

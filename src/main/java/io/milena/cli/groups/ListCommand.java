@@ -33,6 +33,8 @@ import picocli.CommandLine.Option;
     footer = {"  bin/milena groups list", "  bin/milena groups list --output json"})
 final class ListCommand implements Callable<Integer> {
 
+  private static final int BATCH_GROUPS = 500;
+
   @Option(names = "--names", description = "Print only the group IDs, one per line.")
   private boolean isNamesOnly;
 
@@ -41,7 +43,8 @@ final class ListCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (Admin admin = connection.admin()) {
+    try (Admin admin = connection.admin();
+        BatchedGroupAccess access = new BatchedGroupAccess(connection, admin, output)) {
       List<GroupListing> groups =
           Failures.await(admin.listGroups().all(), "list groups").stream()
               .sorted(Comparator.comparing(GroupListing::groupId))
@@ -51,9 +54,15 @@ final class ListCommand implements Callable<Integer> {
         return ExitCode.OK;
       }
       Table table = new Table("GROUP", "TYPE", "PROTOCOL", "STATE", "LAG");
-      AdminGroupAccess access = new AdminGroupAccess(connection, admin, output);
       var report = Output.array();
-      for (GroupListing group : groups) {
+      for (int i = 0; i < groups.size(); i++) {
+        if (i % BATCH_GROUPS == 0) {
+          List<GroupListing> batch = groups.subList(i, Math.min(groups.size(), i + BATCH_GROUPS));
+          access.load(
+              idsExcept(batch, Set.of(GroupType.SHARE)),
+              idsExcept(batch, Set.of(GroupType.SHARE, GroupType.STREAMS)));
+        }
+        GroupListing group = groups.get(i);
         String type = group.type().map(Object::toString).orElse("-");
         String state = group.groupState().map(Object::toString).orElse("-");
         GroupLag lag = lag(admin, access, group);
@@ -76,11 +85,26 @@ final class ListCommand implements Callable<Integer> {
     }
   }
 
+  private static List<String> idsExcept(List<GroupListing> groups, Set<GroupType> types) {
+    return groups.stream()
+        .filter(group -> consumes(group) && !types.contains(typeOf(group)))
+        .map(GroupListing::groupId)
+        .toList();
+  }
+
+  private static GroupType typeOf(GroupListing group) {
+    return group.type().orElse(GroupType.CLASSIC);
+  }
+
+  private static boolean consumes(GroupListing group) {
+    return typeOf(group) != GroupType.CLASSIC || group.protocol().matches("|consumer");
+  }
+
   /** Returns null for a group that consumes no partitions, such as that of Connect's workers. */
-  private @Nullable GroupLag lag(Admin admin, AdminGroupAccess access, GroupListing group) {
+  private @Nullable GroupLag lag(Admin admin, BatchedGroupAccess access, GroupListing group) {
     String id = group.groupId();
-    GroupType type = group.type().orElse(GroupType.CLASSIC);
-    if (type == GroupType.CLASSIC && !group.protocol().matches("|consumer")) {
+    GroupType type = typeOf(group);
+    if (!consumes(group)) {
       return null;
     }
     try {
@@ -95,8 +119,7 @@ final class ListCommand implements Callable<Integer> {
                       admin.describeStreamsGroups(List.of(id)).describedGroups().get(id),
                       operation),
                   access::partitionCount)
-              : Failures.await(
-                  admin.describeConsumerGroups(List.of(id)).describedGroups().get(id), operation);
+              : Failures.await(access.describe(id), operation);
       Set<TopicPartition> assigned =
           described.members().stream()
               .flatMap(member -> member.assignment().topicPartitions().stream())

@@ -10,9 +10,10 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /** Finds partitions in which a group's lag consists only of transaction markers. */
-final class TransactionMarkers {
+final class TransactionMarkers implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(4);
   private static final Duration POLL = Duration.ofMillis(50);
@@ -21,16 +22,22 @@ final class TransactionMarkers {
       Map.of(
           ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest",
           ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, "10",
+          ConsumerConfig.RETRY_BACKOFF_MS_CONFIG, "10", // It also delays the lookup of each topic.
           ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, "4096");
 
-  private TransactionMarkers() {}
+  private final Connection connection;
+  private @Nullable KafkaConsumer<byte[], byte[]> client;
+
+  TransactionMarkers(Connection connection) {
+    this.connection = connection;
+  }
 
   /**
    * Returns the partitions with a small lag in which a consumer reaches the end without receiving a
    * record. A partition that the user may not read keeps its lag in offsets.
    */
-  static Set<TopicPartition> withoutRecords(
-      Connection connection, Map<TopicPartition, Long> positions, Map<TopicPartition, Long> ends) {
+  Set<TopicPartition> withoutRecords(
+      Map<TopicPartition, Long> positions, Map<TopicPartition, Long> ends) {
     Set<TopicPartition> open = new HashSet<>(positions.keySet());
     open.removeIf(each ->
         !Backlog.mayBeOnlyMarkers(ends.getOrDefault(each, 0L) - positions.getOrDefault(each, 0L)));
@@ -39,8 +46,12 @@ final class TransactionMarkers {
       return drained;
     }
     long beginNanos = System.nanoTime();
-    try (KafkaConsumer<byte[], byte[]> consumer = connection.consumer(SETTINGS)) {
+    try {
+      KafkaConsumer<byte[], byte[]> consumer =
+          client == null ? connection.consumer(SETTINGS) : client;
+      client = consumer;
       consumer.assign(open);
+      consumer.resume(open);
       open.forEach(each -> consumer.seek(each, positions.getOrDefault(each, 0L)));
       while (!open.isEmpty() && System.nanoTime() - beginNanos < TIMEOUT.toNanos()) {
         Set<TopicPartition> withRecords = consumer.poll(POLL).partitions();
@@ -57,5 +68,12 @@ final class TransactionMarkers {
       // The difference of the offsets remains a valid upper bound.
     }
     return drained;
+  }
+
+  @Override
+  public void close() {
+    if (client != null) {
+      client.close();
+    }
   }
 }
