@@ -68,8 +68,11 @@ class GroupPowerLossIT {
       worker.acknowledge(taken.get(3));
       TestJobs.commit(worker);
 
-      losePower(jobs.topic());
+      cluster.cutPower();
+      // After the restart, it could prefetch the released job, and use up an attempt by closing.
+      worker.close(Duration.ZERO);
     }
+    restorePower(jobs.topic());
 
     jobs.produce("new");
     List<String> deliveries = new ArrayList<>();
@@ -103,7 +106,8 @@ class GroupPowerLossIT {
       assertThat(consumeAndCommit(consumer)).containsExactly("before");
       ConsumerGroupDescription before = cluster.stableGroup(group, 1);
 
-      losePower(orders.topic());
+      cluster.cutPower();
+      restorePower(orders.topic());
 
       assertThat(cluster.committedOffsets(group))
           .isEqualTo(Map.of(new TopicPartition(orders.topic(), 0), 1L));
@@ -115,8 +119,7 @@ class GroupPowerLossIT {
     }
   }
 
-  private void losePower(String topic) throws Exception {
-    cluster.cutPower();
+  private void restorePower(String topic) throws Exception {
     cluster.restorePower();
     cluster.startAll();
     cluster.awaitHealed(topic);
