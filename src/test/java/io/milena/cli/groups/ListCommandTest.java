@@ -26,7 +26,7 @@ class ListCommandTest {
   private static final int GROUPS = 510;
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 
-  /** The lag by committed offset. Offset 2 is a transaction marker, which is no lag by itself. */
+  /** The lag by committed offset. Offset 2 is a transaction marker, which alone is no lag. */
   private static final List<Integer> LAGS = List.of(3, 2, 0, 0);
 
   @Test
