@@ -255,7 +255,7 @@ class HelmChartIT {
     String path = System.getenv("PATH");
     assertThat(node.akka().getString("milena.certificate-hosts")).endsWith(",a.example,b.example");
     assertThat(node.kafka())
-        .doesNotContainKey("default.replication.factor")
+        .containsEntry("default.replication.factor", "2")
         .containsEntry("max.connections", "100")
         .containsEntry("max.connections.per.ip", "10")
         .containsEntry("ssl.key.password", path)
