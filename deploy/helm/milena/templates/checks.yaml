@@ -30,9 +30,18 @@
       {{- fail (printf "Lowering replicas would stop nodes that may hold data. Run 'milena cluster decommission N' for nodes %d to %d, and then set scaleDownTo=%d" (add1 $replicas) (int .spec.replicas) $replicas) }}
     {{- end }}
     {{- /* A rollout stops the pod with the highest ordinal even while another one is down, and ignores the disruption budget. */}}
-    {{- $ready := dig "status" "readyReplicas" 0 . | int }}
-    {{- if and $ready (lt $ready (int .spec.replicas)) (ne (int $.Values.upgradeUnreadyAt) $.Release.Revision) }}
-      {{- fail (printf "Only %d of the %d pods of the StatefulSet %s are ready, so replacing another one can stop the cluster. Wait until all are ready, or confirm this upgrade with upgradeUnreadyAt=%d" $ready (int .spec.replicas) $name $.Release.Revision) }}
+    {{- /* The pods that a scale-down removes do not count, because a decommissioned node is never ready again. */}}
+    {{- $kept := min .spec.replicas $replicas | int }}
+    {{- $ready := 0 }}
+    {{- range until $kept }}
+      {{- range dig "status" "conditions" list (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name .)) }}
+        {{- if and (eq .type "Ready") (eq .status "True") }}
+          {{- $ready = add1 $ready }}
+        {{- end }}
+      {{- end }}
+    {{- end }}
+    {{- if and $ready (lt $ready $kept) (ne (int $.Values.upgradeUnreadyAt) $.Release.Revision) }}
+      {{- fail (printf "Only %d of the %d pods of the StatefulSet %s are ready, so replacing another one can stop the cluster. Wait until all are ready, or confirm this upgrade with upgradeUnreadyAt=%d" $ready $kept $name $.Release.Revision) }}
     {{- end }}
     {{- if ne (dig "metadata" "annotations" "milena.io/secured" "" .) (toString $.Values.security.enabled) }}
       {{- fail "security.enabled cannot be changed by a rolling update, because secured and unsecured nodes cannot communicate. Delete the StatefulSet first, which keeps its volumes" }}

@@ -104,6 +104,8 @@ class OperationsIT {
     try {
       awaitAllowedDisruptions(0);
       assertThat(release.evict(1, "m-1")).contains("disruption budget");
+      assertThat(release.helm(1, "--set podLabels.team=payments"))
+          .contains("Only 2 of the 3 pods", "upgradeUnreadyAt=");
       load.awaitCommits();
     } finally {
       cluster.run(0, KubernetesCluster.FILES + "pod-network reconnect " + address);
