@@ -83,8 +83,6 @@ class RollingUpgradeIT {
     Files.writeString(
         shared.resolve("settings"),
         """
-        listeners = "SASL_SSL://0.0.0.0:9092"
-        milena { secure = true, cluster.ca-directory = "/etc/milena/ca" }
         milena.tier { url = "s3://%s/milena", endpoint = "%s", all-topics = true }
         %s
         """
@@ -95,7 +93,7 @@ class RollingUpgradeIT {
           """
           mkdir -p /etc/milena && cp -r /mnt/ca /etc/milena/ && cd /etc/milena
           cat /opt/milena/config/three-nodes.conf /mnt/settings > milena.conf
-          printf '%%s\\n' 'node.id = %d' 'advertised.listeners = "SASL_SSL://%s:9092"' >> milena.conf
+          printf '%%s\\n' 'node.id = %d' 'advertised.listeners = "SASL_SSL://%s:9092"' > node.conf
           cp /mnt/environment .
           chgrp -R milena . && chmod -R g+rX .
           cp /opt/milena/deploy/systemd/milena.service /etc/systemd/system/
