@@ -29,6 +29,7 @@ import interfaces
 import lifecycle
 import link
 import machine
+import nexmark
 import operations
 import outages
 import report
@@ -56,7 +57,7 @@ def numbers(text):
 def names(scale, quick):
     known = workloads(scale) + http_workloads(scale) + secured_workloads(scale) + busy.workloads(scale)
     return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions', aged.NAME, expiry.NAME,
-            scaling.NAME, *(workload.name for workload in durability.WORKLOADS), *groups.NAMES, *(row.name for row in interfaces.ROWS), *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *tier.NAMES, *zones.NAMES]
+            scaling.NAME, *(workload.name for workload in durability.WORKLOADS), *groups.NAMES, *(row.name for row in interfaces.ROWS), *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *nexmark.NAMES, *tier.NAMES, *zones.NAMES]
 
 
 def arguments():
@@ -146,7 +147,7 @@ def arguments():
         if options.only != 'operations' or options.nodes > 1:
             parser.error('the operations workloads start their own cluster: use "--only operations" without --nodes')
         options.sides, options.nodes = ['milena'], operations.NODES
-    options.sql = [name for name in sql.NAMES if 'sql' in options.only and re.search(options.only, name)]
+    options.sql = [name for name in (*sql.NAMES, *nexmark.NAMES) if 'sql' in options.only and re.search(options.only, name)]
     if options.sql and (options.nodes > 1 or options.secure or 'milena' not in options.sides):
         parser.error('the SQL workloads run on one Milena node: omit --nodes 3, --secure and --sides')
     options.tier = [name for name in tier.NAMES if 'tier' in options.only and re.search(options.only, name)]
@@ -524,14 +525,17 @@ class Bench:
                 node.wipe()
                 node.start('first')
                 for name in self.options.sql:
-                    self._run_sql_workload(server, name)
+                    if name in sql.WORKLOADS:
+                        self._run_sql_workload(server, name, sql.WORKLOADS[name](server, self.options.passes, self.options.scale))
+                if queries := [name for name in self.options.sql if name in nexmark.NAMES]:
+                    self._run_sql_workload(server, nexmark.NAME, nexmark.run(server, queries, self.options))
         finally:
             server.kill()
         node.stop()
 
-    def _run_sql_workload(self, server, name):
+    def _run_sql_workload(self, server, name, results):
         try:
-            for figures in sql.WORKLOADS[name](server, self.options.passes, self.options.scale):
+            for figures in results:
                 number, side = figures.pop('pass', self.options.passes), figures.pop('side', 'milena')
                 self._write({'kind': 'sql', 'pass': number, 'side': side, 'workload': name, **figures})
                 progress('bench: pass %d  %-8s %-27s %s' % (number, side, name, ', '.join('%s %s' % pair for pair in figures.items())))

@@ -6,6 +6,7 @@
     mvn -f bench/pom.xml -P tools  prepare-package -Djars=DIRECTORY    the perf tools that generate load for both systems
     mvn -f bench/pom.xml -P rabbitmq prepare-package -Djars=DIRECTORY  the client of RabbitLoad.java
     mvn -f bench/pom.xml -P streams prepare-package -Djars=DIRECTORY   Kafka Streams, for SqlLoad.java
+    mvn -f bench/pom.xml -P flink prepare-package -Djars=DIRECTORY     plain Flink SQL, for the Nexmark queries
     mvn -f bench/pom.xml -P mirror-maker prepare-package -Djars=DIRECTORY   MirrorMaker 2, the baseline of the cluster link
     mvn -f bench/pom.xml -P broker-2.8 prepare-package -Djars=DIRECTORY     the oldest source of a link, for mvn verify -Plink
 -->
@@ -21,6 +22,8 @@
 
   <properties>
     <kafka.version>4.4.0</kafka.version>
+    <flink.version>2.3.0</flink.version>
+    <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
     <rabbitmq.client.version>5.39.0</rabbitmq.client.version>
     <log4j2.version>2.26.1</log4j2.version>
     <jars>${project.basedir}/../target/bench/jars</jars>
@@ -78,6 +81,51 @@
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka-streams</artifactId>
           <version>${kafka.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>flink</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.flink</groupId>
+          <artifactId>flink-clients</artifactId>
+          <version>${flink.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.flink</groupId>
+          <artifactId>flink-connector-base</artifactId>
+          <version>${flink.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.flink</groupId>
+          <artifactId>flink-connector-kafka</artifactId>
+          <version>${flink.kafka.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.flink</groupId>
+          <artifactId>flink-json</artifactId>
+          <version>${flink.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.flink</groupId>
+          <artifactId>flink-statebackend-rocksdb</artifactId>
+          <version>${flink.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.flink</groupId>
+          <artifactId>flink-table-api-java-bridge</artifactId>
+          <version>${flink.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.flink</groupId>
+          <artifactId>flink-table-planner-loader</artifactId>
+          <version>${flink.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.flink</groupId>
+          <artifactId>flink-table-runtime</artifactId>
+          <version>${flink.version}</version>
         </dependency>
       </dependencies>
     </profile>

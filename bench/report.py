@@ -9,6 +9,7 @@ import expiry
 import groups
 import interfaces
 import link
+import nexmark
 import operations
 import outages
 import scaling
@@ -122,7 +123,7 @@ TIER_TARGETS = [  # the target, and the figure by which its figure is divided
 
 SQL_TARGETS = [  # workload, title, figure, limit
     (sql.FIRST_ROW, 'server running, s', 'running_s', 1.5),
-    (sql.FIRST_ROW, 'server not running, s', 'stopped_s', 8),
+    (sql.FIRST_ROW, 'server not running, s', 'stopped_s', 3),
     (sql.FIRST_ROW, 'the same before it has a startup cache, s', 'without_cache_s', None),
     (sql.MEMORY, 'resident with ten queries, highest, MiB', 'rss_peak_mib', 700),
     (sql.PULL, 'p50, ms', 'p50_ms', 10),
@@ -436,7 +437,7 @@ def summarise(paths):
               .format(results.header.get('previous') or results.sides[1].capitalize()))
         print('|---|---|---|---|---|---|---|---|---|---|---|')
     rows += _busy_cpu_rows(results) + _busy_latency_rows(results) + scaling.rows(results.lines) + durability_report.rows(results.lines)
-    rows += interfaces.rows(results.lines)
+    rows += interfaces.rows(results.lines) + nexmark.rows(results.lines)
     print('\n'.join(rows + _zones_rows(results) + link.rows(results.lines) + _http_rows(results) + _secured_start_rows(results)
                     + outages.rows(results.lines, results.sides) + _partitions_rows(results) + _comparison_rows(results) + _operations_rows(results) + _tier_rows(results)))
     for side in sorted(results.improving()):

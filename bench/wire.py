@@ -355,12 +355,17 @@ def _await_each_leader(endpoint, topic, count, deadline, succeeds, description):
 
 
 def _lists_offsets(endpoint, topic, indexes):
-    body = _Writer().put('ii', -1, 1).text(topic).put('i', len(indexes))
+    return len(last_stable_offsets(endpoint, topic, indexes)) == len(indexes)
+
+
+def last_stable_offsets(endpoint: Endpoint, topic: str, indexes: Sequence[int]) -> list[int]:
+    """Omits the partitions for which the node returns an error."""
+    body = _Writer().put('ibi', -1, 1, 1).text(topic).put('i', len(indexes))  # with read_committed
     for index in indexes:
         body.put('iq', index, -1)  # the latest offset
-    reader = _request(endpoint, LIST_OFFSETS, 1, body.bytes(), 30.0)
-    reader.take('i'), reader.text()
-    return [reader.take('4xh16x') for _ in reader.each()] == [NONE] * len(indexes)
+    reader = _request(endpoint, LIST_OFFSETS, 2, body.bytes(), 30.0)
+    reader.take('ii'), reader.text()
+    return [offset for error, offset in [reader.take('4xh8xq') for _ in reader.each()] if error == NONE]
 
 
 def fetches_first_record(endpoint, topic):
