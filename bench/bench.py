@@ -76,7 +76,7 @@ def arguments():
     parser.add_argument('--passes', type=int, help='number of passes over the workloads; by default, producing and consuming repeat until their CPU cost has stopped falling, outages run once for each victim, durability and scaling once, and the others 3 times')
     parser.add_argument('--sides', help='systems to measure (default milena,kafka,rabbitmq,floor; only %s and durability use RabbitMQ, only the busy workloads use the floor, and durability adds replicated and kafka-flush)' % groups.SINGLE_JOBS)
     parser.add_argument('--rabbitmq', metavar='FILE', help="RabbitMQ's rabbitmq-server script (default: Debian's, or the one on the PATH)")
-    parser.add_argument('--seed', type=int, default=random.randrange(10 ** 6), help='seed of the records in the interfaces workloads (default: a new one)')
+    parser.add_argument('--seed', type=int, default=random.randrange(10 ** 6), help='seed of the records in the interfaces and Nexmark workloads (default: a new one)')
     parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
     parser.add_argument('--recovery-gib', type=float, help='size of the log to recover after kill -9; default 5, with --quick %s' % QUICK_RECOVERY_GIB)
     parser.add_argument('--port', type=int, default=19700, help='first of twelve free ports (default 19700)')

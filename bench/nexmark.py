@@ -84,16 +84,18 @@ def _measure(endpoint: wire.Endpoint, engine: Engine, query: Query, topic: str, 
         engine.start(query, topic)
     except ToolFailed as rejected:
         return {'error': str(rejected)}
-    offsets, is_checked, actual = [0] * PARTITIONS, bool(expected), Counter()
+    offsets, first_at, is_checked, actual = [0] * PARTITIONS, None, False, Counter()
     try:
         while (quiet_s := time.monotonic() - last[0]) < STALL_S:
             if (current := wire.last_stable_offsets(endpoint, topic, range(PARTITIONS))) != offsets:
                 offsets, last, is_checked = current, sample(), False
+                first_at = first_at or last[0]
             elif quiet_s > QUIET_S and not is_checked:
                 actual, is_checked = _comparable(_result(endpoint, topic, query), columns), True
                 if actual == wanted:
                     took_s, cpu_s, jit_s = (round(end - start, 2) for start, end in zip(before, last, strict=True))
-                    return {'rows': len(expected), 'took_s': took_s, 'cpu_s': cpu_s, 'cpu_s_without_jit': round(cpu_s - jit_s, 2)}
+                    return {'rows': len(expected), 'took_s': took_s, 'writing_s': round(last[0] - (first_at or last[0]), 2), 'cpu_s': cpu_s,
+                            'cpu_s_without_jit': round(cpu_s - jit_s, 2)}
                 continue
             time.sleep(POLL_S)
         return {'error': f'{_describe(wanted - actual)} are missing, and {_describe(actual - wanted)} are wrong'}
@@ -129,7 +131,7 @@ def rows(lines: list[Figures]) -> list[str]:
 
     def cell(side: str, name: str) -> str:
         line = last.get((side, name))
-        return '-' if not line else 'wrong or rejected' if 'error' in line else f"{line['events'] / line['cpu_s']:,.0f}"
+        return '-' if not line else 'wrong or rejected' if 'error' in line else f"{line['events'] / max(line['cpu_s'], 0.01):,.0f}"
 
     def ratio(side: str, name: str, cost: str) -> float | None:
         own, other = last['milena', name].get(cost), last.get((side, name), {}).get(cost)
@@ -143,7 +145,7 @@ def rows(lines: list[Figures]) -> list[str]:
     costs = 'cpu_s', 'cpu_s_without_jit'
     for name in names:
         against_flink = ' | '.join(judged(ratio('flink', name, cost), QUERY_RATIO) for cost in costs)
-        table.append(f"| {name} | {cell('milena', name)} | {cell('flink', name)} | {against_flink} | {judged(ratio('streams', name, 'took_s'), STREAMS_RATIO)} |")
+        table.append(f"| {name} | {cell('milena', name)} | {cell('flink', name)} | {against_flink} | {judged(ratio('streams', name, 'writing_s'), STREAMS_RATIO)} |")
     known = [[value for name in names if (value := ratio('flink', name, cost))] for cost in costs]
     means = ' | '.join(judged(statistics.geometric_mean(values) if values else None, MEAN_RATIO) for values in known)
     right = sum('error' not in last['milena', name] for name in names)

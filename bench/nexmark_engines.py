@@ -8,7 +8,7 @@ from typing import NamedTuple, Protocol
 
 import sql
 from nexmark_events import AUCTION, COLUMNS, SIDE_INPUT
-from tools import HERE, read_report
+from tools import HERE, ToolFailed, read_report
 
 DIRECTORY = Path(HERE, 'nexmark')
 
@@ -72,7 +72,8 @@ class _Program:
 
     def _send(self, line: str) -> None:
         print(line, file=self._process.stdin)
-        read_report(self._process)
+        if error := read_report(self._process).get('error'):
+            raise ToolFailed(error)
 
     def stop(self) -> None:
         self._send('stop')
@@ -86,8 +87,8 @@ class PlainFlink(_Program):
         self._queries, self._cluster = queries('flink'), f"'properties.bootstrap.servers' = '{bootstrap}'"
         for name, columns in COLUMNS.items():
             time = '' if name == SIDE_INPUT else ", ts AS TO_TIMESTAMP_LTZ(date_time, 3), WATERMARK FOR ts AS ts - INTERVAL '4' SECOND"
-            self._send(f"CREATE TABLE {name} ({columns}{time}) WITH ('connector' = 'kafka', 'topic' = '{name}', {self._cluster}, 'format' = 'json', "
-                       "'scan.startup.mode' = 'earliest-offset', 'properties.isolation.level' = 'read_committed')")
+            self._send(f"CREATE TABLE {name} ({columns.replace(',', ' NOT NULL,')}{time}) WITH ('connector' = 'kafka', 'topic' = '{name}', {self._cluster}, "
+                       "'format' = 'json', 'scan.startup.mode' = 'earliest-offset', 'properties.isolation.level' = 'read_committed')")
 
     def supports(self, query: Query) -> bool:
         return query.name in self._queries
@@ -95,7 +96,8 @@ class PlainFlink(_Program):
     def start(self, query: Query, topic: str) -> None:
         key, formats = '', "'connector' = 'kafka', 'format' = 'json'"
         if query.key:
-            key, formats = f'(PRIMARY KEY ({query.key}) NOT ENFORCED)', "'connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json'"
+            key = f'(PRIMARY KEY ({query.key}) NOT ENFORCED)'
+            formats = "'connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json'"
         self._send(f"CREATE TABLE `{topic}` {key} WITH ({formats}, 'topic' = '{topic}', {self._cluster}, 'sink.delivery-guarantee' = 'exactly-once', "
                    f"'sink.transactional-id-prefix' = '{topic}', 'sink.transaction-naming-strategy' = 'POOLING', "
                    f"'properties.transaction.timeout.ms' = '900000') AS {self._queries[query.name].text}")

@@ -33,12 +33,18 @@ public final class PlainFlink {
       settings.putAll(Map.of("execution.target", "remote", "rest.port", Integer.toString(address.getPort())));
       TableEnvironment tables = TableEnvironment.create(Configuration.fromMap(settings));
       JobClient job = null;
-      for (String line; (line = input.readLine()) != null; System.out.println("{}")) {
-        if (line.equals("stop")) {
-          cluster.cancelJob(job.getJobID()).get();
-          cluster.requestJobResult(job.getJobID()).get();
-        } else {
-          job = tables.executeSql(line).getJobClient().orElse(job);
+      for (String line; (line = input.readLine()) != null; ) {
+        try {
+          if (line.equals("stop")) {
+            cluster.cancelJob(job.getJobID()).get();
+            cluster.requestJobResult(job.getJobID()).get();
+          } else {
+            job = tables.executeSql(line).getJobClient().orElse(job);
+          }
+          System.out.println("{}");
+        } catch (RuntimeException rejected) {
+          rejected.printStackTrace();
+          System.out.println("{\"error\": \"Flink has rejected the statement: see its output above\"}");
         }
       }
     }

@@ -1,4 +1,4 @@
--- The Nexmark queries in plain Flink SQL. The column ts is the event time.
+-- The Nexmark queries in plain Flink SQL. The column ts is the event time. COALESCE only declares that a key is not NULL.
 
 -- q0
 SELECT auction, bidder, price, date_time, extra FROM bid;
@@ -54,7 +54,7 @@ SELECT id, item_name, description, seller, category, bidder, price, bid_time FRO
 WHERE n = 1;
 
 -- q10
-SELECT auction, bidder, price, date_time, extra, DATE_FORMAT(ts, 'yyyy-MM-dd') AS dt, DATE_FORMAT(ts, 'HH:mm') AS hm FROM bid;
+SELECT auction, bidder, price, date_time, extra, COALESCE(DATE_FORMAT(ts, 'yyyy-MM-dd'), '') AS dt, DATE_FORMAT(ts, 'HH:mm') AS hm FROM bid;
 
 -- q11
 SELECT bidder, MIN(date_time) AS first_time, MAX(date_time) AS last_time, COUNT(*) AS bids
@@ -70,7 +70,7 @@ SELECT auction, bidder, 0.908 * price AS price, date_time, extra, CHAR_LENGTH(ex
 FROM bid WHERE 0.908 * price > 1000000 AND 0.908 * price < 50000000;
 
 -- q15
-SELECT DATE_FORMAT(ts, 'yyyy-MM-dd') AS dt,
+SELECT COALESCE(DATE_FORMAT(ts, 'yyyy-MM-dd'), '') AS dt,
   COUNT(*) AS total_bids,
   COUNT(*) FILTER (WHERE price < 10000) AS rank1_bids,
   COUNT(*) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_bids,
@@ -83,10 +83,10 @@ SELECT DATE_FORMAT(ts, 'yyyy-MM-dd') AS dt,
   COUNT(DISTINCT auction) FILTER (WHERE price < 10000) AS rank1_auctions,
   COUNT(DISTINCT auction) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_auctions,
   COUNT(DISTINCT auction) FILTER (WHERE price >= 1000000) AS rank3_auctions
-FROM bid GROUP BY DATE_FORMAT(ts, 'yyyy-MM-dd');
+FROM bid GROUP BY COALESCE(DATE_FORMAT(ts, 'yyyy-MM-dd'), '');
 
 -- q16
-SELECT channel, DATE_FORMAT(ts, 'yyyy-MM-dd') AS dt, MAX(DATE_FORMAT(ts, 'HH:mm')) AS last_minute,
+SELECT channel, COALESCE(DATE_FORMAT(ts, 'yyyy-MM-dd'), '') AS dt, MAX(DATE_FORMAT(ts, 'HH:mm')) AS last_minute,
   COUNT(*) AS total_bids,
   COUNT(*) FILTER (WHERE price < 10000) AS rank1_bids,
   COUNT(*) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_bids,
@@ -99,16 +99,16 @@ SELECT channel, DATE_FORMAT(ts, 'yyyy-MM-dd') AS dt, MAX(DATE_FORMAT(ts, 'HH:mm'
   COUNT(DISTINCT auction) FILTER (WHERE price < 10000) AS rank1_auctions,
   COUNT(DISTINCT auction) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_auctions,
   COUNT(DISTINCT auction) FILTER (WHERE price >= 1000000) AS rank3_auctions
-FROM bid GROUP BY channel, DATE_FORMAT(ts, 'yyyy-MM-dd');
+FROM bid GROUP BY channel, COALESCE(DATE_FORMAT(ts, 'yyyy-MM-dd'), '');
 
 -- q17
-SELECT auction, DATE_FORMAT(ts, 'yyyy-MM-dd') AS dt,
+SELECT auction, COALESCE(DATE_FORMAT(ts, 'yyyy-MM-dd'), '') AS dt,
   COUNT(*) AS total_bids,
   COUNT(*) FILTER (WHERE price < 10000) AS rank1_bids,
   COUNT(*) FILTER (WHERE price >= 10000 AND price < 1000000) AS rank2_bids,
   COUNT(*) FILTER (WHERE price >= 1000000) AS rank3_bids,
   MIN(price) AS min_price, MAX(price) AS max_price, AVG(CAST(price AS DOUBLE)) AS avg_price, SUM(price) AS sum_price
-FROM bid GROUP BY auction, DATE_FORMAT(ts, 'yyyy-MM-dd');
+FROM bid GROUP BY auction, COALESCE(DATE_FORMAT(ts, 'yyyy-MM-dd'), '');
 
 -- q18
 SELECT bidder, auction, price, channel, url, date_time, extra FROM (
