@@ -41,6 +41,7 @@ import io.milena.node.debug.DebugCommand;
 import java.io.Console;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -140,6 +141,8 @@ public final class Main implements RootCommand {
   public static void main(String[] args) {
     ProcessLocale.useEnglish();
     logging(isDebug(args));
+    // Each Kafka client needs this server, which another core can start during the parsing.
+    Thread.ofPlatform().daemon().start(ManagementFactory::getPlatformMBeanServer);
     String[] arguments = translateKafkaTool(args);
     CommandLine command = commandLine(commandsFor(arguments), isDebug(args));
     // Kafka's tools do not prompt, and scripts often run them with 'docker exec -it'.
@@ -184,6 +187,9 @@ public final class Main implements RootCommand {
    */
   private static List<Class<?>> commandsFor(String[] arguments) {
     String name = arguments.length == 0 ? "" : arguments[0];
+    if (List.of(arguments).equals(List.of("--version"))) {
+      return List.of();
+    }
     List<Class<?>> named =
         allCommands().stream()
             .filter(type -> type.getAnnotation(Command.class).name().equals(name))

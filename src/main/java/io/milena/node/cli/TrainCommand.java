@@ -22,6 +22,9 @@ final class TrainCommand implements Callable<Integer> {
       List.of(
           List.of("--help"),
           List.of("status"),
+          List.of("cluster"),
+          List.of("acls", "list"),
+          List.of("users", "list"),
           List.of("topics", "create", TOPIC, "--if-not-exists"),
           List.of("topics", "list"),
           List.of("topics", "describe", TOPIC),

@@ -4,10 +4,13 @@ import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Progress;
 import java.io.IOException;
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
+import picocli.CommandLine;
 
 /** Implements {@code milena prepare}, the only command that trains startup caches. */
 public final class CachePreparation {
@@ -41,7 +44,10 @@ public final class CachePreparation {
       Progress.report("training " + subject + " ...");
       Files.writeString(log, "");
       try (TrainingRun run = new TrainingRun(commands, kind, log)) {
-        run.train(cache, cliCache);
+        if (cliCache.isPresent()) {
+          CacheableJar.write(parserJar(), caches.cliParser());
+        }
+        run.train(cache, cliCache, caches.cliParser());
       } catch (IOException e) {
         throw new CliException(
             ExitCode.FAILURE,
@@ -52,6 +58,11 @@ public final class CachePreparation {
     }
     Progress.report(subject + " is ready");
     Files.deleteIfExists(log);
+  }
+
+  private static Path parserJar() {
+    URL location = CommandLine.class.getProtectionDomain().getCodeSource().getLocation();
+    return Path.of(URI.create(location.toString()));
   }
 
   private static void prepareDirectory(StartupCaches caches) throws IOException {

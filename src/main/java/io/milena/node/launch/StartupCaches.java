@@ -28,6 +28,14 @@ record StartupCaches(Path prefix) {
     return Path.of(prefix.toString().concat("-cli.aot"));
   }
 
+  /**
+   * Returns the {@link CacheableJar} of the argument parser, which must be on the boot class path
+   * whenever {@link #cli} is used. {@code bin/milena} uses the same name.
+   */
+  Path cliParser() {
+    return Path.of(prefix.toString().concat("-cli.jar"));
+  }
+
   /** Returns the cache for a kind of node with these JVM flags. The file may not exist. */
   Path node(NodeKind kind, List<String> flags) {
     int hash = 0;
@@ -56,6 +64,6 @@ record StartupCaches(Path prefix) {
 
   /** Returns whether a file is a cache of a different build, runtime or options file. */
   boolean isObsolete(Path file) {
-    return file.toString().endsWith(".aot") && !file.toString().startsWith(prefix + "-");
+    return file.toString().matches(".*\\.(aot|jar)") && !file.toString().startsWith(prefix + "-");
   }
 }

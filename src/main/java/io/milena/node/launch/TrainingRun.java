@@ -50,7 +50,8 @@ final class TrainingRun implements AutoCloseable {
   }
 
   /** Writes the caches. A cache appears at its path only when it is complete. */
-  void train(Path nodeCache, Optional<Path> cliCache) throws IOException, InterruptedException {
+  void train(Path nodeCache, Optional<Path> cliCache, Path cliParser)
+      throws IOException, InterruptedException {
     var _ =
         DataDirectories.create(data(2).path()); // The first node thereby gets a small heap, too.
     List<String> options = List.of("-o", "default.replication.factor=3", "--http", "off");
@@ -62,7 +63,11 @@ final class TrainingRun implements AutoCloseable {
     var _ = awaitReady(2, second);
     var _ = awaitReady(3, third);
 
-    List<String> cliFlags = cliCache.map(this::recordingFlags).orElse(List.of());
+    List<String> cliFlags = new ArrayList<>();
+    if (cliCache.isPresent()) {
+      cliFlags.addAll(recordingFlags(cliCache.get()));
+      cliFlags.add("-Xbootclasspath/a:" + cliParser);
+    }
     awaitExit(start(commands.cli(cliFlags, "train", "--bootstrap", bootstrap)));
     if (cliCache.isPresent()) {
       publish(cliCache.get());
