@@ -1,5 +1,6 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -20,6 +21,8 @@ public final class PlainFlink {
   private PlainFlink() {}
 
   public static void main(String[] arguments) throws Exception {
+    PrintStream answers = System.out;
+    System.setOut(System.err); // for the log
     Map<String, String> settings = settings(Path.of(arguments[0]), arguments[1]);
     var configuration = new MiniClusterConfiguration.Builder()
         .setConfiguration(Configuration.fromMap(settings))
@@ -41,10 +44,10 @@ public final class PlainFlink {
           } else {
             job = tables.executeSql(line).getJobClient().orElse(job);
           }
-          System.out.println("{}");
+          answers.println("{}");
         } catch (RuntimeException rejected) {
           rejected.printStackTrace();
-          System.out.println("{\"error\": \"Flink has rejected the statement: see its output above\"}");
+          answers.println("{\"error\": \"Flink has rejected the statement: see its output above\"}");
         }
       }
     }

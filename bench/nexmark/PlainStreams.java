@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -63,9 +64,11 @@ public final class PlainStreams {
   private PlainStreams() {}
 
   public static void main(String[] arguments) throws IOException {
+    PrintStream answers = System.out;
+    System.setOut(System.err); // for the log
     KafkaStreams streams = null;
     var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    for (String line; (line = input.readLine()) != null; System.out.println("{}")) {
+    for (String line; (line = input.readLine()) != null; answers.println("{}")) {
       String[] words = line.split(" ");
       StreamsBuilder builder = new StreamsBuilder();
       switch (words[0]) {
