@@ -18,7 +18,9 @@ import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.command.MetadataService;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.security.Authorizer;
+import io.milena.security.oidc.Seal;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
@@ -31,6 +33,8 @@ import java.util.concurrent.Executor;
  * @param lookup finds the partitions that this node leads
  * @param peers sends requests to other nodes
  * @param policies applies the operator's policy plugins to changes of topics and settings
+ * @param seals encrypt stored secrets with keys that are not in the data directory; empty unless
+ *     the node is secured
  * @param reporter provides the monitoring reports of this node and the others
  * @param failures records the failures of background tasks for Diagnostics
  * @param memory gives each feature its part of the heap
@@ -49,6 +53,7 @@ public record NodeServices(
     PeerCalls peers,
     Policies policies,
     Authorizer authorizer,
+    List<Seal> seals,
     NodeReporter reporter,
     TaskFailures failures,
     NodeMemory memory,

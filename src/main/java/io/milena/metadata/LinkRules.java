@@ -78,6 +78,19 @@ final class LinkRules {
         });
   }
 
+  static Decision<MetadataReply.Done> reseal(
+      MetadataImage image, MetadataCommand.ResealLink command) {
+    return atomically(
+        image,
+        draft -> {
+          if (command
+              .expected()
+              .equals(image.topics().links().byName().get(command.next().name()))) {
+            add(draft, new LinkRecord.LinkSet(command.next()));
+          }
+        });
+  }
+
   static Decision<MetadataReply.Done> delete(
       MetadataImage image, MetadataCommand.DeleteLink command, DecisionContext context) {
     return atomically(

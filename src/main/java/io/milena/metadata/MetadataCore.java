@@ -76,6 +76,7 @@ public final class MetadataCore {
       case MetadataCommand.DeleteTopics delete -> TopicRules.delete(image, delete, context);
       case MetadataCommand.AlterConfigs alter -> ConfigRules.alter(image, alter, context);
       case MetadataCommand.PutLink put -> LinkRules.put(image, put, context);
+      case MetadataCommand.ResealLink reseal -> LinkRules.reseal(image, reseal);
       case MetadataCommand.DeleteLink delete -> LinkRules.delete(image, delete, context);
       case MetadataCommand.CreateMirror create -> LinkRules.createMirror(image, create, context);
       case MetadataCommand.ChangeMirrors change -> LinkRules.change(image, change);

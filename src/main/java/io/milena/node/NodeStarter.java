@@ -305,6 +305,7 @@ final class NodeStarter {
             services.peers(),
             policies,
             access.guard().authorizer(),
+            SecuritySetup.seals(config),
             services.reporter(),
             services.failures(),
             incarnation.memory(),

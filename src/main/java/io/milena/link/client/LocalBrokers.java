@@ -2,6 +2,7 @@ package io.milena.link.client;
 
 import io.milena.common.Durations;
 import io.milena.feature.NodeServices;
+import io.milena.link.LinkSecrets;
 import io.milena.link.LinkedTopic;
 import io.milena.link.NotReadyException;
 import io.milena.metadata.command.MetadataCommand;
@@ -29,6 +30,10 @@ public record LocalBrokers(NodeServices node) implements Brokers {
 
   public MetadataImage image() {
     return node.metadata().image();
+  }
+
+  public LinkSecrets secrets() {
+    return new LinkSecrets(node.seals());
   }
 
   public long nowMs() {

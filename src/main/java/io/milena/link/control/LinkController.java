@@ -210,11 +210,14 @@ public final class LinkController {
       throw new InvalidConfigurationException(
           "the source has the ID of this cluster: specify another cluster with --from");
     }
-    if (request.action() == Action.CREATE && old != null && !old.equals(link)) {
+    if (old != null && local.secrets().opens(old) && local.secrets().opened(old).equals(link)) {
+      return old;
+    }
+    if (request.action() == Action.CREATE && old != null) {
       throw new DuplicateResourceException(
           "the link already exists with other settings: change it with --replace");
     }
-    return link;
+    return local.secrets().sealed(link, image);
   }
 
   private Link existing(String name) {

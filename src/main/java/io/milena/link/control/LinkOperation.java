@@ -95,7 +95,7 @@ final class LinkOperation implements AutoCloseable {
 
   SourceClient source() {
     if (source == null) {
-      source = new SourceClient(link);
+      source = new SourceClient(local.secrets().opened(link));
     }
     return source;
   }

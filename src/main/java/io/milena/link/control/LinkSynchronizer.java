@@ -10,6 +10,7 @@ import io.milena.link.client.LocalBrokers;
 import io.milena.link.client.SourceClient;
 import io.milena.link.client.SourceLayout;
 import io.milena.link.copy.LinkThread;
+import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.config.LinkedNames;
 import io.milena.metadata.image.Link;
 import io.milena.metadata.image.Mirror;
@@ -79,6 +80,12 @@ public final class LinkSynchronizer extends LinkThread {
 
   @Override
   protected long step() {
+    // Any node may be the first to have a new key. A changed link gets new threads.
+    Link sealed = local.secrets().sealed(link, local.image());
+    if (!sealed.equals(link) && !local.node().lookup().lacksQuorum()) {
+      local.submit(new MetadataCommand.ResealLink(link, sealed));
+      return RETRY_MS;
+    }
     Set<String> notes = new LinkedHashSet<>();
     int controller = controller(local);
     if (controller != local.node().nodeId()) {

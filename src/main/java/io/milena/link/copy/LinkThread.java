@@ -47,7 +47,7 @@ public abstract class LinkThread {
 
   /** Creates the client that {@link #source} returns. */
   protected SourceClient connect() {
-    return new SourceClient(link);
+    return new SourceClient(local.secrets().opened(link));
   }
 
   /** Returns the thread's client. Only a step may call this. */

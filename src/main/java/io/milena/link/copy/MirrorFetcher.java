@@ -60,7 +60,7 @@ final class MirrorFetcher extends BrokerTransfer {
 
   @Override
   protected SourceClient connect() {
-    return new SourceClient(link, buffer);
+    return new SourceClient(local.secrets().opened(link), buffer);
   }
 
   @Override

@@ -423,6 +423,9 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   /** Creates a cluster link, or replaces one that has the same source cluster. */
   record PutLink(Link link) implements MetadataCommand<MetadataReply.Done> {}
 
+  /** Stores a link with newly encrypted credentials, unless it was changed or deleted meanwhile. */
+  record ResealLink(Link expected, Link next) implements MetadataCommand<MetadataReply.Done> {}
+
   /**
    * Deletes a cluster link. Its promoted topics remain, and any other topic causes a rejection.
    *

@@ -7,8 +7,8 @@ import java.util.Map;
  * A cluster link, through which this cluster copies topics from another one, the source.
  *
  * @param sourceClusterId the ID of the source; the link rejects any other cluster at its addresses
- * @param clientSettings Kafka's client settings for the source. They contain its credentials, and
- *     must never be logged or returned to a client.
+ * @param clientSettings Kafka's client settings for the source. They contain its credentials, which
+ *     only a secured cluster encrypts, and must never be logged or returned to a client.
  * @param topics the regular expression that the whole name of a topic must match
  * @param bytesPerSecond the limit for the records that each node transfers
  * @param sharedProducerIdEnd the exclusive end of the producer IDs that both clusters may have
@@ -32,6 +32,11 @@ public record Link(
   /** Returns the bootstrap addresses of the source. */
   public String source() {
     return clientSettings.getOrDefault("bootstrap.servers", "");
+  }
+
+  /** Returns a copy with other client settings. */
+  public Link withClientSettings(Map<String, String> settings) {
+    return new Link(name, sourceClusterId, settings, topics, bytesPerSecond, sharedProducerIdEnd);
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.milena.node.settings.StartupException;
 import io.milena.security.CertificateAuthority;
 import io.milena.security.ClusterSecret;
 import io.milena.security.NodeTrust;
+import io.milena.security.oidc.Seal;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -17,11 +18,13 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +35,8 @@ public final class SecuritySetup {
 
   /** How long before an operator-provided certificate expires the node starts to warn about it. */
   private static final Duration EXPIRY_WARNING = Duration.ofDays(30);
+
+  private static final String SEAL_PURPOSE = "stored secrets";
 
   private SecuritySetup() {}
 
@@ -179,6 +184,21 @@ public final class SecuritySetup {
       case SWITCH -> next.alsoAccepting(stored);
       case RETIRE, FINISH -> next;
     };
+  }
+
+  /** Returns the keys for stored secrets: that of the node's CA, and that of its next one. */
+  public static List<Seal> seals(NodeConfig config) {
+    if (!config.isSecured()) {
+      return List.of();
+    }
+    List<String> keys = new ArrayList<>();
+    keys.add(new NodeCertificates(config.dataDirectory()).derive(SEAL_PURPOSE));
+    if (CaRotation.of(config.dataDirectory()).isAt(Step.TRUST)) {
+      keys.add(NodeCertificates.derive(givenAuthority(config), SEAL_PURPOSE));
+    }
+    return keys.stream()
+        .map(key -> new Seal(new ClusterSecret(key, Uuid.ZERO_UUID), SEAL_PURPOSE))
+        .toList();
   }
 
   private static CertificateAuthority givenAuthority(NodeConfig config) {

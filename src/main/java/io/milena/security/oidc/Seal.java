@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Encrypts and authenticates state that a browser keeps for the cluster (RFC 7516). Every node can
- * open it, so none has to store it. This class is thread-safe.
+ * Encrypts and authenticates state that only the nodes may read (RFC 7516), such as the session
+ * that a browser keeps for them. This class is thread-safe.
  */
 public final class Seal {
 
