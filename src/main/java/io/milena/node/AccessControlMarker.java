@@ -108,6 +108,15 @@ final class AccessControlMarker {
     }
   }
 
+  /** Returns whether a secured node enforces permissions that its previous start did not. */
+  boolean beginsSecureMode() {
+    return config.isSecured()
+        && current().equals(ENFORCED)
+        && recorded
+            .filter(previous -> previous.equals(OPEN) || previous.equals(GUARDED))
+            .isPresent();
+  }
+
   private boolean opens(String previous) {
     return !config.kafka().containsKey(AUTHORIZER)
         && !previous.equals(OPEN)
@@ -138,13 +147,15 @@ final class AccessControlMarker {
    * @throws StartupException if the data directory is not writable
    */
   void update() {
-    String current =
-        !config.kafka(AUTHORIZER, "").isBlank()
-            ? ENFORCED
-            : listeners().anyMatch(PLAINTEXT::equals) ? OPEN : GUARDED;
-    if (!recorded.equals(Optional.of(current))) {
-      write(current);
+    if (!recorded.equals(Optional.of(current()))) {
+      write(current());
     }
+  }
+
+  private String current() {
+    return !config.kafka(AUTHORIZER, "").isBlank()
+        ? ENFORCED
+        : listeners().anyMatch(PLAINTEXT::equals) ? OPEN : GUARDED;
   }
 
   private void write(String state) {

@@ -16,6 +16,7 @@ import io.milena.cluster.ReplicaSetLeaders;
 import io.milena.cluster.fencing.PeerCrashDetector;
 import io.milena.cluster.fencing.RejoinActor;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.placement.LeaderBalance;
@@ -187,6 +188,22 @@ final class ClusterMembership {
       rotation.end();
     } else if (rotation.state().isPresent()) {
       rotation.followNodes(services.metadata(), incarnation.threads().io());
+    }
+  }
+
+  /**
+   * Replaces the credentials with administrative rights, which anyone could have set while the
+   * cluster was open. A secured node that already serves has done that, and an operator may have
+   * chosen others since.
+   */
+  void takeOverUsers(Services services) {
+    MetadataImage image = services.metadata().image();
+    if (image.members().values().stream()
+        .filter(node -> !node.fenced())
+        .noneMatch(node ->
+            RegisteredSettings.of(image, node.id()).containsKey(RegisteredSettings.NODE_KEY))) {
+      SecuritySetup.resetLogin(config);
+      services.registration().resetUsers(InitialUsers.of(config));
     }
   }
 

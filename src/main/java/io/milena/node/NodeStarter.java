@@ -220,6 +220,9 @@ final class NodeStarter {
     marker.check(services.metadata().image());
     revocations.onRegistered();
     membership.completeRotationStep(services);
+    if (marker.beginsSecureMode()) {
+      membership.takeOverUsers(services);
+    }
     registered.set(true);
 
     BrokerMetrics metrics = brokerMetrics(services, server);

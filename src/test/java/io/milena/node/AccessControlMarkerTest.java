@@ -1,7 +1,9 @@
 package io.milena.node;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.ClientAccess;
 import io.milena.network.TestCertificates;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +16,8 @@ import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -37,6 +41,35 @@ class AccessControlMarkerTest {
 
     TestNode.start(data, Map.of("authorizer.class.name", "")).close();
     TestNode.start(data, Map.of()).close();
+  }
+
+  @Test
+  void securingAnOpenNodeReplacesThePasswordOfItsAdministratorOnce(@TempDir Path data)
+      throws Exception {
+    try (TestNode open = TestNode.start(data)) {
+      open.setPassword("admin", "set-by-anyone");
+      open.setPassword("ana", "hers");
+    }
+    Map<String, String> secure = Map.of("milena.secure", "true");
+    try (TestNode node = TestNode.start(data, secure)) {
+      ClientAccess access = ClientAccess.administrator(node.bootstrap(), data);
+      assertThatThrownBy(() -> usersSeenBy(access.as("admin", "set-by-anyone")))
+          .hasCauseInstanceOf(SaslAuthenticationException.class);
+      assertThatThrownBy(() -> usersSeenBy(access.as("ana", "hers")))
+          .hasCauseInstanceOf(ClusterAuthorizationException.class);
+      assertThat(usersSeenBy(access)).containsOnly("admin", "ana");
+      node.setPassword("admin", "chosen");
+    }
+    try (TestNode node = TestNode.start(data, secure)) {
+      ClientAccess access = ClientAccess.administrator(node.bootstrap(), data);
+      assertThat(usersSeenBy(access.as("admin", "chosen"))).containsOnly("admin", "ana");
+    }
+  }
+
+  private static List<String> usersSeenBy(ClientAccess access) throws Exception {
+    try (Admin admin = access.admin()) {
+      return admin.describeUserScramCredentials().users().get();
+    }
   }
 
   @Test

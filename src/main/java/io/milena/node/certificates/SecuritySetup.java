@@ -201,6 +201,19 @@ public final class SecuritySetup {
         .toList();
   }
 
+  /**
+   * Writes the generated password of the administrator to the node's client settings.
+   *
+   * @throws StartupException if the file cannot be written
+   */
+  public static void resetLogin(NodeConfig config) {
+    try {
+      ClientProperties.resetLogin(config.dataDirectory());
+    } catch (IOException failure) {
+      throw unusable(failure);
+    }
+  }
+
   private static CertificateAuthority givenAuthority(NodeConfig config) {
     return authorityOf(config, ClusterSettings.CA_DIRECTORY);
   }

@@ -185,7 +185,12 @@ public final class Registration {
    * @throws StartupException see {@link #register}
    */
   public void revokeCredentials(String adminPassword) {
-    setUsers(InitialUsers.user(SecuredDefaults.ADMINISTRATOR, adminPassword));
+    resetUsers(InitialUsers.user(SecuredDefaults.ADMINISTRATOR, adminPassword));
+  }
+
+  /** Like {@link #revokeCredentials}, but sets the passwords of any users. */
+  public void resetUsers(List<ScramChange> users) {
+    setUsers(users);
     for (String id : metadata.image().security().bearerTokenIds()) {
       MetadataReply.Done reply =
           submitUntilDecided(new MetadataCommand.ChangeDelegationToken(id, Optional.empty()));
