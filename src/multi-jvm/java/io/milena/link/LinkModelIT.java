@@ -118,7 +118,8 @@ class LinkModelIT {
         () -> linking.clients.tryLink("status").output().contains("do not advance"),
         "a copy of the offsets");
     source.stop();
-    List.of("source", "records:out").forEach(model::mayAccept);
+    List.of("source", "records:out", "transactions:in", "transactions:out")
+        .forEach(model::mayAccept);
     succeed("failover l", run("failover l"));
     assertThat(model.accepted).contains("source", "records:out");
     model.switchOver();

@@ -598,7 +598,8 @@ class BucketScenariosTest {
                 0,
                 Optional.empty(),
                 List.of(),
-                false),
+                false,
+                List.of()),
             secret);
   }
 

@@ -6,6 +6,8 @@ import io.milena.link.GroupCopy;
 import io.milena.link.LinkedTopic;
 import io.milena.link.Move;
 import io.milena.link.NotReadyException;
+import io.milena.link.SplitTransactions;
+import io.milena.link.SplitTransactions.Copy;
 import io.milena.link.client.GroupAdmin;
 import io.milena.link.client.LocalBrokers;
 import io.milena.link.control.LinkReplicasApi.Report;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 
 /** Makes mirrors writable as they are, whether or not their source is available. */
@@ -34,8 +37,14 @@ final class Failover {
     List<LinkedTopic> topics =
         linked.stream().filter(topic -> comparison.state(topic.name(), topic.mirror())).toList();
     if (!topics.isEmpty()) {
+      addSplitTransactions(operation.local, topics, comparison);
       try {
-        operation.requireAccepted(compareWithSource(operation, linked));
+        operation.requireAccepted(
+            Stream.concat(
+                    compareWithSource(operation, linked).stream(),
+                    comparison.differences().stream())
+                .distinct()
+                .toList());
       } catch (KafkaException unavailable) {
         comparison.add(
             "source",
@@ -67,6 +76,27 @@ final class Failover {
         "use 'link promote', or accept if they have stopped");
     var _ = inspection.compare(linked, false);
     return inspection.comparison.differences();
+  }
+
+  private static void addSplitTransactions(
+      LocalBrokers local, List<LinkedTopic> topics, Comparison comparison) {
+    ReplicaReports reports = new ReplicaReports(local, topics, true);
+    List<Copy> copies =
+        LinkOperation.partitions(topics).stream()
+            .map(partition ->
+                reports
+                    .findLeader(partition)
+                    .map(leader ->
+                        new Copy(leader.topic(), leader.completeAtMs(), leader.producers()))
+                    .orElseGet(() -> new Copy(partition.topic(), 0, List.of())))
+            .toList();
+    for (String topic : SplitTransactions.topics(copies)) {
+      comparison.add(
+          "transactions:" + topic,
+          "the last transactions that are committed in %s may be aborted or missing in other partitions"
+              .formatted(topic),
+          "use 'link promote' once the source is available, or accept and reconcile their records");
+    }
   }
 
   /**

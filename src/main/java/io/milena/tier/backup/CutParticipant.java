@@ -13,6 +13,7 @@ import io.milena.tier.store.StoreFailures;
 import io.milena.tier.upload.Uploads;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,13 +74,17 @@ public final class CutParticipant {
 
   /**
    * A partition that the node led in an epoch. After COLLECT, it has either a result or a problem.
+   *
+   * @param copiesTransactions whether a link copies transactions to it, whose commits no pause
+   *     delays
    */
   public record CutPartition(
       Uuid topicId,
       int partition,
       int leaderEpoch,
       Uploads.@Nullable Captured captured,
-      @Nullable String problem) {}
+      @Nullable String problem,
+      boolean copiesTransactions) {}
 
   /** The state of the node's transaction coordinator. */
   public interface CoordinatorState {
@@ -106,6 +111,7 @@ public final class CutParticipant {
   private OptionalLong commits = OptionalLong.empty();
   private Map<Integer, Integer> coordinatorEpochs = Map.of();
   private final Map<Replica, Uploads.Cut> cuts = new LinkedHashMap<>();
+  private final Map<Replica, CompletableFuture<Boolean>> copiesTransactions = new HashMap<>();
 
   /** Creates an instance whose work runs on an executor that never waits for the store. */
   public CutParticipant(
@@ -149,7 +155,7 @@ public final class CutParticipant {
             "a transaction cannot complete its commit");
         round = request.round();
         commits = OptionalLong.empty();
-        cuts.clear();
+        clearCuts();
       }
       case PAUSE -> pause.begin(PAUSE_MS);
       case GROUPS, COMPACTED, RECORDS -> cut(request.phase());
@@ -160,6 +166,7 @@ public final class CutParticipant {
         return collect();
       }
       case COLLECT_NOW -> {
+        copiesTransactions.values().forEach(unknown -> unknown.complete(true));
         cuts.values()
             .forEach(cut ->
                 cut.result()
@@ -168,7 +175,7 @@ public final class CutParticipant {
       }
       case CANCEL -> {
         pause.end();
-        cuts.clear();
+        clearCuts();
       }
     }
     return DONE;
@@ -204,8 +211,19 @@ public final class CutParticipant {
               : null;
       if (cut != null) {
         cuts.put(replica, cut);
+        if (cut.view().isCopyOfSource()) {
+          copiesTransactions.put(replica, hasMarkers(replica));
+        }
       }
     }
+  }
+
+  private static CompletableFuture<Boolean> hasMarkers(Replica replica) {
+    return replica
+        .producers()
+        .handle((producers, failure) ->
+            failure != null || producers.stream().anyMatch(each -> each.coordinatorEpoch() >= 0))
+        .toCompletableFuture();
   }
 
   private Phase phaseOf(Replica replica) {
@@ -230,14 +248,15 @@ public final class CutParticipant {
     TopicImage transactions = metadata.image().topic(Topic.TRANSACTION_STATE_TOPIC_NAME);
     if (transactions != null) {
       coordinatorEpochs.forEach((partition, epoch) ->
-          led.add(new CutPartition(transactions.id(), partition, epoch, null, null)));
+          led.add(new CutPartition(transactions.id(), partition, epoch, null, null, false)));
     }
     executor.execute(uploads::tick);
     return new Response(true, led, hasStuckCommit);
   }
 
   private Response collect() {
-    if (!cuts.values().stream().allMatch(cut -> cut.result().isDone())) {
+    if (!cuts.values().stream().allMatch(cut -> cut.result().isDone())
+        || !copiesTransactions.values().stream().allMatch(CompletableFuture::isDone)) {
       return new Response(false, List.of(), false);
     }
     List<CutPartition> results = new ArrayList<>();
@@ -246,11 +265,16 @@ public final class CutParticipant {
             cut.result().isCompletedExceptionally()
                 ? describe(replica, cut, null, StoreFailures.describe(cut.result().exceptionNow()))
                 : describe(replica, cut, cut.result().resultNow(), null)));
-    cuts.clear();
+    clearCuts();
     return new Response(true, results, false);
   }
 
-  private static CutPartition describe(
+  private void clearCuts() {
+    cuts.clear();
+    copiesTransactions.clear();
+  }
+
+  private CutPartition describe(
       Replica replica,
       Uploads.Cut cut,
       Uploads.@Nullable Captured captured,
@@ -260,7 +284,10 @@ public final class CutParticipant {
         replica.partition().partition(),
         cut.view().leaderEpoch(),
         captured,
-        problem);
+        problem,
+        copiesTransactions
+            .getOrDefault(replica, CompletableFuture.completedFuture(false))
+            .getNow(true));
   }
 
   private void requireRound(Request request) {

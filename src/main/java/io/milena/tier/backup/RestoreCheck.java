@@ -93,9 +93,6 @@ public record RestoreCheck(
   public List<Loss> ofCluster(RestorePlan plan, long offsetsRetentionMs) {
     RestorePoint point = plan.point();
     List<Loss> losses = new ArrayList<>(ofTopics(point, point.topics()));
-    if (point.hasStuckCommit()) {
-      losses.add(new Loss(TRANSACTIONS, point.gaps().getLast()));
-    }
     if (nowMs - point.timeMs() > offsetsRetentionMs
         && point.topics().stream()
             .anyMatch(each ->
@@ -148,6 +145,27 @@ public record RestoreCheck(
     partitions.stream()
         .gather(Gatherers.mapConcurrent(PARTITIONS_AT_ONCE, this::of))
         .forEachOrdered(losses::addAll);
+    if (topics.stream().mapToInt(topic -> topic.partitions().size()).sum() > 1) {
+      losses.addAll(splitTransactions(point, topics));
+    }
+    return losses;
+  }
+
+  private static List<Loss> splitTransactions(RestorePoint point, List<SavedTopic> topics) {
+    List<Loss> losses = new ArrayList<>();
+    if (point.hasStuckCommit()) {
+      losses.add(new Loss(TRANSACTIONS, point.gaps().getLast()));
+    }
+    for (SavedTopic topic : topics) {
+      if (topic.coverage() != RestorePoint.Coverage.NONE
+          && point.transactionalMirrors().contains(topic.name())) {
+        losses.add(
+            new Loss(
+                TRANSACTIONS + ":" + topic.name(),
+                "the topic was a mirror, so its last transactions may be committed in only some of"
+                    + " their partitions"));
+      }
+    }
     return losses;
   }
 

@@ -3,6 +3,7 @@ package io.milena.tier.backup;
 import io.milena.common.Durations;
 import io.milena.metadata.SafeDefaults;
 import io.milena.metadata.command.TierCommand;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.PartitionImage;
@@ -32,6 +33,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
@@ -275,7 +277,20 @@ final class RestorePointWriter {
         Optional.ofNullable(state.restore())
             .map(restore -> Bucket.directory(restore.point().namespace())),
         lagging,
-        hasStuckCommit);
+        hasStuckCommit,
+        transactionalMirrors(image));
+  }
+
+  private List<String> transactionalMirrors(MetadataImage image) {
+    return ClusterFeatures.formats(image) < RestorePoint.MIRRORS_FORMATS_LEVEL
+        ? List.of()
+        : partitions.values().stream()
+            .filter(CutPartition::copiesTransactions)
+            .flatMap(cut -> Stream.ofNullable(image.topic(cut.topicId())))
+            .map(TopicImage::name)
+            .distinct()
+            .sorted()
+            .toList();
   }
 
   private RestorePoint.SavedTopic describe(MetadataImage image, TopicImage topic)

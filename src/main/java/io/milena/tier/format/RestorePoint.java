@@ -31,6 +31,7 @@ import org.apache.kafka.common.Uuid;
  * @param origin the directory from which the cluster was itself restored
  * @param lagging the partitions that could not take part, and have an earlier state
  * @param hasStuckCommit whether a transaction may have lacked some of its commit markers
+ * @param transactionalMirrors the names of the topics into which a link was copying transactions
  */
 public record RestorePoint(
     long timeMs,
@@ -46,7 +47,12 @@ public record RestorePoint(
     long graceMs,
     Optional<String> origin,
     List<Lagging> lagging,
-    boolean hasStuckCommit) {
+    boolean hasStuckCommit,
+    List<String> transactionalMirrors) {
+
+  /** The level of the formats from which a point may have {@code transactionalMirrors}. */
+  public static final int MIRRORS_FORMATS_LEVEL = 11;
+
   /** A partition of which the point has only the offsets below {@code endOffset}, for a reason. */
   public record Lagging(TopicPartition partition, long endOffset, String reason) {
     @Override
@@ -144,6 +150,9 @@ public record RestorePoint(
           out.string(each.reason());
         });
     out.bool(hasStuckCommit);
+    if (!transactionalMirrors.isEmpty()) {
+      out.list(transactionalMirrors, out::string);
+    }
   }
 
   /** Deserializes the output of {@link #write}. */
@@ -163,7 +172,8 @@ public record RestorePoint(
         in.optional(),
         in.list(() ->
             new Lagging(new TopicPartition(in.string(), in.int32()), in.number(), in.string())),
-        in.bool());
+        in.bool(),
+        in.remaining() > 0 ? in.list(in::string) : List.of());
   }
 
   private static void writeMap(BytesWriter out, Map<String, String> map) {

@@ -82,7 +82,8 @@ class SweepTest {
             0,
             Optional.empty(),
             List.of(),
-            false);
+            false,
+            List.of());
     return new StoredPoints(bucket).write(generation(CURRENT), point, null);
   }
 }
