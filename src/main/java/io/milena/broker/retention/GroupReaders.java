@@ -3,6 +3,7 @@ package io.milena.broker.retention;
 import io.milena.broker.group.CommittedOffset;
 import io.milena.broker.group.GroupState;
 import io.milena.broker.group.GroupStatus;
+import io.milena.broker.group.GroupType;
 import io.milena.broker.monitor.GroupLag;
 import io.milena.broker.monitor.Reader;
 import java.util.ArrayList;
@@ -10,12 +11,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * Finds the groups that have committed offsets of a topic, and were active in it within the
- * retention period. A group that never commits is no reader, because its progress is unknown.
+ * Finds the groups that have a member for a topic, or have committed offsets of it and were active
+ * in it within the retention period. A member without a commit needs all records, because it may be
+ * stuck at the first one.
  */
 final class GroupReaders implements ReaderSource {
 
@@ -31,7 +34,7 @@ final class GroupReaders implements ReaderSource {
     List<Reader> readers = new ArrayList<>();
     for (GroupStatus whole : query.groups()) {
       GroupStatus group = whole.within(topics::contains);
-      if (group.offsets().isEmpty()) {
+      if (group.type() == GroupType.SHARE) {
         continue;
       }
       Set<String> active = activeTopics(group, query.cutoffMs());
@@ -55,13 +58,13 @@ final class GroupReaders implements ReaderSource {
         group.members().isEmpty()
             ? group.sinceMs() >= cutoffMs
             : group.state() != GroupState.STABLE || assigned.isEmpty();
-    return group.offsets().entrySet().stream()
-        .filter(topic ->
-            mayReadAny
-                || assigned.contains(topic.getKey())
-                || topic.getValue().values().stream()
-                    .anyMatch(offset -> offset.commitTimestampMs() >= cutoffMs))
-        .map(Map.Entry::getKey)
-        .collect(Collectors.toSet());
+    Stream<String> committed =
+        group.offsets().entrySet().stream()
+            .filter(topic ->
+                mayReadAny
+                    || topic.getValue().values().stream()
+                        .anyMatch(offset -> offset.commitTimestampMs() >= cutoffMs))
+            .map(Map.Entry::getKey);
+    return Stream.concat(assigned.stream(), committed).collect(Collectors.toSet());
   }
 }

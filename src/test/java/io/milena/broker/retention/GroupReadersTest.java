@@ -22,7 +22,9 @@ class GroupReadersTest {
 
   private static final long CUTOFF_MS = 100;
 
-  /** The group has committed offset 5 of orders-0, and nothing of orders-1. */
+  /**
+   * The group has committed offset 5 of orders-0, unless its time is -1, and nothing of orders-1.
+   */
   @ParameterizedTest
   @CsvSource({
     // A member that is stuck keeps its records, but not those of a topic that it has left.
@@ -32,6 +34,10 @@ class GroupReadersTest {
     "consumer, PREPARING_REBALANCE,  0,  0, other,  0=5",
     "consumer, EMPTY,              100,  0,      ,  0=5 1=0",
     "consumer, EMPTY,               99, 99,      ,  ''",
+    // A member may be stuck at its first record.
+    "consumer, STABLE,               0, -1, orders, 0=0 1=0",
+    "consumer, STABLE,               0, -1, other,  ''",
+    "consumer, EMPTY,              100, -1,      ,  ''",
     // A consumer that assigns its partitions itself may never read the others.
     "'',       EMPTY,               -1, 100,     ,  0=5",
   })
@@ -54,7 +60,7 @@ class GroupReadersTest {
             sinceMs,
             assigned == null ? List.of() : List.of(memberOf(assigned)),
             List.of(),
-            Map.of("orders", Map.of(0, offset)));
+            committedMs < 0 ? Map.of() : Map.of("orders", Map.of(0, offset)));
     var query =
         new ReaderSource.Query(
             Set.copyOf(partitionsOf("orders")), CUTOFF_MS, List.of(group), cluster.image());
