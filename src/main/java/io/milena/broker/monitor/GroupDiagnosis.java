@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
@@ -61,6 +62,10 @@ public record GroupDiagnosis(
 
   /** A group rebalances too often if its entire rebalance history falls within this period. */
   static final long FREQUENT_REBALANCE_WINDOW_MS = 300_000;
+
+  /** A worker closes a sink's consumer to retry its task, and the pipeline reports the cause. */
+  private static final Pattern SINK_RESTART =
+      Pattern.compile("connector-consumer-.* left( \\(the consumer is being closed\\))?");
 
   /** Returns the most urgent problem of a group in some topics, if it has one. */
   public Optional<Finding> of(GroupStatus whole, Predicate<String> topics) {
@@ -133,6 +138,7 @@ public record GroupDiagnosis(
     // Connect's workers rebalance several times for each pipeline that is applied.
     if (group.members().isEmpty()
         || group.protocolType().equals("connect")
+        || causes.stream().anyMatch(cause -> SINK_RESTART.matcher(cause.what()).matches())
         || causes.size() < GroupStatus.REBALANCE_HISTORY_SIZE
         || snapshot.atMs() - causes.getLast().atMs() > FREQUENT_REBALANCE_WINDOW_MS) {
       return Optional.empty();

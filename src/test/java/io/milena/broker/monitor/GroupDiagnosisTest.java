@@ -13,6 +13,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.Mirror;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class GroupDiagnosisTest {
@@ -78,6 +80,21 @@ class GroupDiagnosisTest {
     assertThat(at(1_000, group(GroupState.STABLE, 5, 1_214, 0)))
         .contains("rebalancing repeatedly", "billing-2 left");
     assertThat(at(300_001, group(GroupState.STABLE, 5, 1_214, 0))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "connector-consumer-search-0 at 10.0.0.7 left (the consumer is being closed), false",
+    "connector-consumer-search-0 at 10.0.0.7 left (consumer poll timeout has expired.), true",
+    "billing-1 at 10.0.0.7 left (the consumer is being closed), true"
+  })
+  void theRestartsOfARetryingSinkAreLeftToItsPipeline(String cause, boolean isReported) {
+    GroupStatus stable = group(GroupState.STABLE, 0, 1_214, 0);
+    List<GroupStatus.Cause> causes = Collections.nCopies(5, new GroupStatus.Cause(0, cause));
+    var group =
+        new GroupStatus(
+            "g", "consumer", GroupState.STABLE, 0, stable.members(), causes, stable.offsets());
+    assertThat(at(1_000, group).contains("is rebalancing repeatedly")).isEqualTo(isReported);
   }
 
   @Test
