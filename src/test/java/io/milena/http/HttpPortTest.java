@@ -432,6 +432,12 @@ class HttpPortTest {
         "Sec-Fetch-Site: same-origin, Sec-Fetch-Mode: cors, Sec-Fetch-Dest: empty | 404",
         "Sec-Fetch-Site: cross-site, Origin: https://console.example, Sec-Fetch-Dest: empty | 404",
         "Sec-Fetch-Site: cross-site, Origin: https://other.example, Sec-Fetch-Dest: empty | 403",
+        // Without HTTPS: an <img>, one that hides its page, one of a page that is named, and
+        // PowerShell.
+        "User-Agent: Mozilla/5.0, Accept-Language: en, Referer: http://other.example/ | 403",
+        "User-Agent: Mozilla/5.0, Accept-Language: en | 403",
+        "User-Agent: Mozilla/5.0, Accept-Language: en, Referer: https://console.example/ | 404",
+        "User-Agent: Mozilla/5.0 PowerShell/7.5 | 404",
         "Accept: */* | 404"
       })
   void aPageOfAnotherOriginDoesNotReadForAGroup(String headers, int status) throws Exception {

@@ -244,6 +244,17 @@ class SharedStreamsTest {
         .allMatch(line -> line.matches(".*value-3[0-4].*"));
   }
 
+  @Test
+  void aFiniteStreamCanLeaveItsCommitToItsReader() throws Exception {
+    create("batch", 1);
+    send("batch", 0, 5);
+    String stream = "/stream?topics=batch&group=job&from=earliest&follow=false&commit=confirmed";
+    assertThat(http.get(stream).body().lines()).hasSize(5);
+    assertThat(http.get(stream).body().lines()).hasSize(5);
+    assertThat(http.get(stream + "&position=batch:0=3").body().lines()).hasSize(2);
+    assertThat(http.get(stream).body().lines()).hasSize(2);
+  }
+
   private static Long committed(String group, String topic) throws Exception {
     try (var admin = node.admin()) {
       OffsetAndMetadata offset =

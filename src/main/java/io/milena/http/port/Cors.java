@@ -65,7 +65,8 @@ final class Cors {
   /**
    * Rejects a cross-origin GET that consumes for a group: the page could not see the response, but
    * the group would lose the records. An {@code <img>} request has no Origin header, so it is
-   * recognized by Sec-Fetch-Site, which browsers send over HTTPS and to localhost.
+   * recognized by Sec-Fetch-Site, which browsers send over HTTPS and to localhost. Elsewhere, a
+   * browser must name its page in Referer.
    */
   void checkReader(Exchange exchange, boolean hasLogin) {
     String pattern = exchange.endpoint().pattern();
@@ -77,7 +78,22 @@ final class Cors {
     if (!isForGroup) {
       return;
     }
-    checkPage(exchange.request(), hasLogin);
+    HttpRequest request = exchange.request();
+    checkPage(request, hasLogin);
+    String page = referrer(request);
+    if (isFromUnknownPage(request) && !isOwn(page, request) && !isNamed(page, hasLogin)) {
+      throw denied(page.isEmpty() ? "a page that sends no Referer" : page);
+    }
+  }
+
+  /**
+   * Some programs also call themselves Mozilla, but request no language. No page can omit either.
+   */
+  private static boolean isFromUnknownPage(HttpRequest request) {
+    return originOf(request).isEmpty()
+        && header(request, "Sec-Fetch-Site").isEmpty()
+        && header(request, "User-Agent").startsWith("Mozilla/")
+        && request.getHeader("Accept-Language").isPresent();
   }
 
   private void checkPage(HttpRequest request, boolean hasLogin) {

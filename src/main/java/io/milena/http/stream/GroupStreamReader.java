@@ -18,8 +18,9 @@ import org.slf4j.LoggerFactory;
 /**
  * A stream's membership in a consumer group. A record that the connection has accepted may never
  * reach its reader, so the stream commits only its start, the position at which the reader has
- * resumed, and the end of a complete response. With {@link StreamPlan#commitsOnTimer}, it also
- * commits the records that the connection accepted some time ago.
+ * resumed, and with {@link StreamPlan#commitsAtEnd} the end of a complete response. With {@link
+ * StreamPlan#commitsOnTimer}, it also commits the records that the connection accepted some time
+ * ago.
  *
  * <p>All methods except those of {@link GroupMember.Listener} run inside the stream's stage.
  */
@@ -171,7 +172,8 @@ final class GroupStreamReader implements GroupMember.Listener {
   void leave(boolean complete) {
     GroupMember joined = member;
     if (joined != null) {
-      settled = complete ? sent : settled; // A late rebalance must not commit less.
+      // A late rebalance must not commit less.
+      settled = complete && plan.commitsAtEnd() ? sent : settled;
       commit(settled).whenComplete((_, _) -> joined.leave());
     }
   }

@@ -28,6 +28,7 @@ import org.apache.kafka.common.Uuid;
  * @param limit the number of records after which the stream ends
  * @param group the group to join and commit for; empty for none
  * @param commitsOnTimer whether records count as processed some time after they were sent
+ * @param commitsAtEnd whether they count as processed when the response is complete
  * @param skipsGaps whether the reader accepts the loss of records that were deleted unread
  * @param skipsIncomparable whether it accepts the omission of records that its filter cannot
  *     compare
@@ -48,6 +49,7 @@ record StreamPlan(
     OptionalLong limit,
     String group,
     boolean commitsOnTimer,
+    boolean commitsAtEnd,
     boolean skipsGaps,
     boolean skipsIncomparable,
     int sessionTimeoutMs,

@@ -189,6 +189,7 @@ final class StreamPlanner {
                       : OptionalLong.empty(),
                   group,
                   commitsOnTimer,
+                  commitsOnTimer || exchange.query("commit").isEmpty(),
                   skipsGaps,
                   skipsIncomparable,
                   (int)
