@@ -318,7 +318,7 @@ final class TierService implements Feature.Service {
       Inventory inventory = new Inventory(backups.bucket(), false, _ -> {});
       for (RestorePoint.SavedTopic topic : plan.point().topics()) {
         for (Inventory.Loss loss : inventory.lossesOf(topic)) {
-          LOG.error("The restore is incomplete: {}", loss);
+          LOG.warn("The restore is incomplete: {}", loss);
           var _ =
               new TierCommand.ReportDamage(topic.id(), loss.partition().partition(), loss.remote())
                   .submit(node.metadata());

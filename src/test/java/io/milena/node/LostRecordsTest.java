@@ -3,6 +3,10 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.milena.cli.Commands;
 import io.milena.storage.batch.BatchLayout;
 import java.io.IOException;
@@ -21,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -37,6 +42,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Checks that nothing passes lost records until an operator accepts the loss. */
 class LostRecordsTest {
@@ -423,7 +429,20 @@ class LostRecordsTest {
   }
 
   private String accept(String partition) {
-    return run(0, "scrub", "--accept-loss", partition, "--execute");
+    Logger logger = (Logger) LoggerFactory.getLogger("io.milena.replication.actor.replica");
+    ListAppender<ILoggingEvent> logged = new ListAppender<>();
+    logged.list = new CopyOnWriteArrayList<>();
+    logged.start();
+    logger.addAppender(logged);
+    try {
+      String output = run(0, "scrub", "--accept-loss", partition, "--execute");
+      assertThat(logged.list)
+          .filteredOn(event -> event.getFormattedMessage().contains("loss has been accepted"))
+          .noneMatch(event -> event.getLevel().equals(Level.ERROR));
+      return output;
+    } finally {
+      logger.detachAppender(logged);
+    }
   }
 
   private String run(int exitCode, String... arguments) {

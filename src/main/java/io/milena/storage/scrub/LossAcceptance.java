@@ -63,6 +63,8 @@ public final class LossAcceptance {
     CONTINUED
   }
 
+  private static final String RESTART = "its log is opened again, because a loss has been accepted";
+
   private final SegmentSnapshot log;
   private final RepairSources sources;
   private final List<Accepted> accepted = new ArrayList<>();
@@ -70,6 +72,11 @@ public final class LossAcceptance {
   private LossAcceptance(SegmentSnapshot log, RepairSources sources) {
     this.log = log;
     this.sources = sources;
+  }
+
+  /** Returns whether a log has failed only to be opened again after an acceptance. */
+  public static boolean isRestart(LogFailedException failure) {
+    return RESTART.equals(failure.getMessage());
   }
 
   /**
@@ -93,9 +100,7 @@ public final class LossAcceptance {
     SegmentSnapshot log = owner.execute(new LogCommand.GetSegments());
     List<Integer> indexes = all.stream().map(log::indexOf).distinct().toList();
     LossAcceptance acceptance = new LossAcceptance(log, sources);
-    LogFailedException restart =
-        LogFailedException.ofRestart(
-            log.directory(), "its log is opened again, because a loss has been accepted");
+    LogFailedException restart = LogFailedException.ofRestart(log.directory(), RESTART);
     try {
       List<Rewritten> rewritten = new ArrayList<>();
       for (int index : indexes) {

@@ -288,7 +288,7 @@ public final class RemoteReader implements RemoteLogs {
           "the bucket has lost offsets %s (see docs/operations/tiered-storage.md#missing-objects)"
               .formatted(lost.offsets()));
     }
-    LOG.error(
+    LOG.warn(
         "The bucket has lost offsets {} of a restored partition. It starts after them, because its"
             + " topic has unclean.leader.election.enable=true",
         lost.offsets());

@@ -28,6 +28,7 @@ import io.milena.replication.actor.replica.ReplicaLifecycle.Serving;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.manifest.ManifestFile;
+import io.milena.storage.scrub.LossAcceptance;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LostRange;
 import java.time.Duration;
@@ -356,6 +357,8 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
               + " partitions are not affected",
           handle.partition(),
           cause);
+    } else if (LossAcceptance.isRestart(ofLog)) {
+      LOG.info("Replica {} is briefly offline: {}", handle.partition(), cause.getMessage());
     } else if (ofLog.kind() != LogFailedException.Kind.DIRECTORY) { // That is logged only once.
       LOG.error(
           "Replica {} goes offline; other partitions are not affected: {}. {}",
