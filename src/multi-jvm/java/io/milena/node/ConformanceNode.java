@@ -78,6 +78,13 @@ public final class ConformanceNode implements NodeHandle {
     withKafkasDefaults.putIfAbsent(
         "sasl.server.callback.handler.class",
         OAuthBearerUnsecuredValidatorCallbackHandler.class.getName());
+    withKafkasDefaults.putIfAbsent("log.durability", "replicated");
+    withKafkasDefaults.putIfAbsent("log.retention.hours", "168");
+    withKafkasDefaults.putIfAbsent("offsets.retention.minutes", "10080");
+    if (settings.containsKey("milena.tier")) {
+      withKafkasDefaults.putIfAbsent("milena.tier.all-topics", "false");
+    }
+    withKafkasDefaults.putIfAbsent("milena.oidc.groups-claim", "");
     withKafkasDefaults.putIfAbsent("connections.max.reauth.ms", "0");
     withKafkasDefaults.putIfAbsent("group.share.auto.offset.reset", "latest");
     withKafkasDefaults.putIfAbsent("group.share.isolation.level", "read_uncommitted");
