@@ -170,10 +170,12 @@ final class OffsetCopier {
         topics,
         pair -> {
           // A group without a released offset begins at the start, because auto.offset.reset may
-          // skip.
+          // skip. A partition without a mirror waits, as in copyLast.
           var target =
-              pair.limitedTo(
-                  each -> Math.max(barrier.limit(pair, each), starts.getOrDefault(each, -1L)));
+              pair.limitedTo(each ->
+                  starts.containsKey(each) || pair.copy().containsKey(each)
+                      ? Math.max(barrier.limit(pair, each), starts.getOrDefault(each, -1L))
+                      : -1);
           if (!target.equals(pair.original())) {
             gaps.add(
                 heldBack(
@@ -297,11 +299,16 @@ final class OffsetCopier {
   synchronized List<Difference> copyLast(SourceClient source, Move move, List<LinkedTopic> topics) {
     Map<String, GroupPositions> originals = read(move.isToSource() ? local : source, topics);
     SourceLayout layout = source.layout(LinkedTopic.names(topics));
+    // A commit with a partition that the destination lacks would succeed only in part, and the
+    // result would look like the commit of a client. The comparison then finds that partition.
+    Set<TopicPartition> existing =
+        Set.copyOf(
+            move.isToSource() ? layout.partitions(topics) : LinkOperation.partitions(topics));
     return copy(
         originals,
         move.isToSource() ? source : local,
         topics.stream().filter(layout::has).toList(),
-        GroupCopy::original,
+        pair -> pair.limitedTo(each -> existing.contains(each) ? Long.MAX_VALUE : -1),
         new ArrayList<>());
   }
 
