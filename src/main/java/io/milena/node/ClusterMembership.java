@@ -192,9 +192,9 @@ final class ClusterMembership {
   }
 
   /**
-   * Replaces the credentials with administrative rights, which anyone could have set while the
-   * cluster was open. A secured node that already serves has done that, and an operator may have
-   * chosen others since.
+   * Replaces the credentials of administrators, which anyone could have set while the cluster was
+   * open. A secured node that already serves has done that, and an operator may have chosen others
+   * since.
    */
   void takeOverUsers(Services services) {
     MetadataImage image = services.metadata().image();
