@@ -48,7 +48,7 @@ class ReferencePagesTest {
 
   @Test
   void theMemoryPlanIsCurrent() throws IOException {
-    checkTables("docs/reference/limits.md", "MemoryPlan", MemoryPlanTables.generate());
+    checkTables("docs/internals/growth.md", "MemoryPlan", MemoryPlanTables.generate());
   }
 
   @Test
