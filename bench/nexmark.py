@@ -133,19 +133,21 @@ def rows(lines: list[Figures]) -> list[str]:
         line = last.get((side, name))
         return '-' if not line else 'wrong or rejected' if 'error' in line else f"{line['events'] / max(line['cpu_s'], 0.01):,.0f}"
 
-    def ratio(side: str, name: str, cost: str) -> float | None:
-        own, other = last['milena', name].get(cost), last.get((side, name), {}).get(cost)
+    def ratio(side: str, name: str, cost: str, peer_cost: str = '') -> float | None:
+        own, other = last['milena', name].get(cost), last.get((side, name), {}).get(peer_cost or cost)
         return other / own if own and other else None
 
     def judged(value: float | None, target: float) -> str:
         return '-' if value is None else f'{value:.2f}' if value >= target else f'**{value:.2f}** missed'
 
-    table = ['', f'| Nexmark | Milena, events per CPU second | Flink SQL | ratio, ≥ {QUERY_RATIO} | without JIT compiler threads '
-             f'| throughput against Kafka Streams, ≥ {STREAMS_RATIO} |', '|---|---|---|---|---|---|']
+    head = (f'| Nexmark | Milena, events per CPU second | Flink SQL | ratio, ≥ {QUERY_RATIO} | without JIT compiler threads '
+            f'| throughput against Kafka Streams, ≥ {STREAMS_RATIO} |')
+    table = ['', head, '|---|---|---|---|---|---|']
     costs = 'cpu_s', 'cpu_s_without_jit'
     for name in names:
         against_flink = ' | '.join(judged(ratio('flink', name, cost), QUERY_RATIO) for cost in costs)
-        table.append(f"| {name} | {cell('milena', name)} | {cell('flink', name)} | {against_flink} | {judged(ratio('streams', name, 'writing_s'), STREAMS_RATIO)} |")
+        against_streams = judged(ratio('streams', name, 'took_s', 'writing_s'), STREAMS_RATIO)
+        table.append(f"| {name} | {cell('milena', name)} | {cell('flink', name)} | {against_flink} | {against_streams} |")
     known = [[value for name in names if (value := ratio('flink', name, cost))] for cost in costs]
     means = ' | '.join(judged(statistics.geometric_mean(values) if values else None, MEAN_RATIO) for values in known)
     right = sum('error' not in last['milena', name] for name in names)
