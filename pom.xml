@@ -42,8 +42,10 @@
     <!-- The table modules of Flink 2.3.1 and 2.4.0 do not resolve, and no Kafka connector has been released for 2.4. -->
     <flink.version>2.3.0</flink.version>
     <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
+    <flink.rocksdb.version>8.10.0-ververica-1.0</flink.rocksdb.version>
     <flink.jackson.version>2.20.1-21.0</flink.jackson.version>
     <flink.guava.version>33.5.0-jre-21.0</flink.guava.version>
+    <flink.netty.version>4.2.6.Final-21.0</flink.netty.version>
     <jline.version>4.7.1</jline.version>
     <jose4j.version>0.9.7</jose4j.version>
     <nimbus.version>11.39.1</nimbus.version>
@@ -83,7 +85,7 @@
 
     <!-- The files that only a Connect worker or the SQL server uses. They have their own jars, and are not in the node's. -->
     <connect.classes>%regex[io/milena/connect/(converters|copy|dryrun|install|pipeline/cdc|search|transforms|worker)/.*],io/confluent/**,org/**,META-INF/services/org.apache.kafka.*</connect.classes>
-    <sql.classes>%regex[io/milena/sql/(bridge|catalog|embedded|engine|expression|flink|function|kafka|plan|recovery|server|state|translate)/.*],logback-sql.xml,META-INF/services/org.apache.flink.*</sql.classes>
+    <sql.classes>%regex[io/milena/sql/(bridge|catalog|embedded|engine|expression|flink|function|kafka|plan|recovery|remote|server|state|translate)/.*],logback-sql.xml,META-INF/services/org.apache.flink.*</sql.classes>
     <testing.install.phase>install</testing.install.phase>
 
     <!-- Test selection; see CONTRIBUTING.md. skipUnitTests skips all *Test classes, and skipITs skips all *IT classes. -->
@@ -631,6 +633,20 @@
     </dependency>
     <dependency>
       <groupId>org.apache.flink</groupId>
+      <artifactId>flink-clients</artifactId>
+      <version>${flink.version}</version>
+      <scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.flink</groupId>
+      <artifactId>flink-shaded-netty</artifactId>
+      <version>${flink.netty.version}</version>
+      <scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.flink</groupId>
       <artifactId>flink-connector-base</artifactId>
       <version>${flink.version}</version>
       <scope>provided</scope>
@@ -642,6 +658,19 @@
       <version>${flink.kafka.version}</version>
       <scope>provided</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.flink</groupId>
+      <artifactId>flink-statebackend-rocksdb</artifactId>
+      <version>${flink.version}</version>
+      <scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.ververica</groupId>
+      <artifactId>frocksdbjni</artifactId>
+      <version>${flink.rocksdb.version}</version>
+      <scope>provided</scope>
     </dependency>
 
     <dependency>
@@ -1604,12 +1633,21 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Psql: runs only the tests with a SQL server, all of them. -->
+      <!-- mvn verify -Psql: runs only the tests with one SQL server. -->
       <id>sql</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>io/milena/sql/*IT.java</integrationTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Psql-scaling: runs only the tests with several SQL servers or a Flink cluster. They need minio and PostgreSQL. -->
+      <id>sql-scaling</id>
+      <properties>
+        <skipUnitTests>true</skipUnitTests>
+        <excludedTags/>
+        <integrationTests>io/milena/sql/scaling/*IT.java</integrationTests>
       </properties>
     </profile>
     <profile>

@@ -173,6 +173,26 @@ connect:
 # The SQL server (docs/guides/sql.md). It downloads Flink at its first start.
 sql:
   enabled: false
+  # The servers beyond the first are standbys, which need shared checkpoints.
+  replicas: 1
+  # Keeps the checkpoints in the bucket of `tier`, below its directory sql.
+  sharedCheckpoints: false
+  # Runs the persistent queries on a session cluster of Flink's Kubernetes operator, which must be installed. This needs shared checkpoints.
+  flink:
+    enabled: false
+    # An image of Flink 2.3 on Java 25, with the plugin flink-s3-fs-presto.
+    image: ""
+    # The account that the operator's chart has created in this namespace.
+    serviceAccount: flink
+    # The namespace of the operator, whose pods may reach Flink. The default is that of this release.
+    operatorNamespace: ""
+    taskManagers: 2
+    jobManagerResources:
+      requests: {cpu: 1, memory: 2Gi}
+    taskManagerResources:
+      requests: {cpu: 2, memory: 4Gi}
+    # Flink's settings, with dots in their names.
+    config: {}
   # With security, a Secret with the server's client.properties. The default is security.existingSecret, which has the administrator's.
   existingSecret: ""
   # The server's settings.

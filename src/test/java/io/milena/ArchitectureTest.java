@@ -481,7 +481,7 @@ class ArchitectureTest {
   void onlyTheMemoryPlanReadsTheHeapSize() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("io.milena.sql.[engine|embedded]")
+        .resideOutsideOfPackage("io.milena.sql.[engine|embedded|remote]")
         .and()
         .doNotHaveSimpleName("MemoryPlan")
         .should()

@@ -16,25 +16,22 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /** The SQL of a directory. A server compares and applies it, as for {@code sql apply}. */
 record Queries(ScriptFiles script, SqlClient client, Duration timeout) {
 
   private static final Duration PAUSE = Duration.ofMillis(500);
 
-  /** Adds the new statements to a plan, which has the changes that precede them. */
+  /** Adds the new and the changed statements to a plan, which has the changes that precede them. */
   void plan(Plan plan) {
     boolean isWellFormed = false;
     try {
       script.checkSyntax(client);
       isWellFormed = true;
-      for (JsonNode result : script.apply(client, true)) {
-        String message = result.at("/commandStatus/message").asText();
-        if (!result.has("property") && !message.endsWith(" already exists.")) {
-          String statement = result.path("statementText").asText();
-          // The number of a new query depends on the others, and identifies nothing yet.
-          String name = message.replaceFirst("( with query \\S+)? would be created\\.$", "");
-          plan.changes().add(change(name, statement.lines().toList(), statement));
+      for (JsonNode result : script.validate(client)) {
+        if (!result.path("change").asText("none").equals("none")) {
+          plan.changes().add(change(result));
         }
       }
     } catch (CliException rejected) {
@@ -44,16 +41,34 @@ record Queries(ScriptFiles script, SqlClient client, Duration timeout) {
       } else if (isWellFormed
           && plan.changes().stream().anyMatch(each -> mayResolve(each, reason))) {
         plan.notes().add(Report.deferred("the SQL", reason));
-        plan.changes().add(change("script", List.of("creates what does not exist"), script.text()));
+        plan.changes()
+            .add(
+                change(
+                    Change.Action.CREATE,
+                    "script",
+                    List.of("creates what does not exist, and replaces what has changed"),
+                    script.text()));
       } else {
         plan.errors().add(reason);
       }
     }
   }
 
-  private static Change change(String name, List<String> details, String text) {
-    return new Change(
-        Change.Action.CREATE, Kind.SQL, name, details, List.of(), "", new Step.ApplySql(text));
+  private static Change change(JsonNode result) {
+    String statement = result.path("statementText").asText();
+    // The number of a new query depends on the others, and identifies nothing yet.
+    String name = result.path("subject").asText().replaceFirst(" with query .+$", "");
+    if (result.path("change").asText().equals("create")) {
+      return change(Change.Action.CREATE, name, statement.lines().toList(), statement);
+    }
+    String effect = result.at("/commandStatus/message").asText();
+    List<String> details = Stream.concat(Stream.of(effect), statement.lines()).toList();
+    return change(Change.Action.UPDATE, name, details, statement);
+  }
+
+  private static Change change(
+      Change.Action action, String name, List<String> details, String text) {
+    return new Change(action, Kind.SQL, name, details, List.of(), "", new Step.ApplySql(text));
   }
 
   /** Returns whether an earlier change may provide the topic or the columns that an error lacks. */
@@ -77,7 +92,7 @@ record Queries(ScriptFiles script, SqlClient client, Duration timeout) {
       while (!isValid(System.nanoTime() - deadlineNanos >= 0)) {
         Thread.sleep(PAUSE);
       }
-      var _ = script.apply(client, false);
+      var _ = script.apply(client, _ -> {});
     } catch (CliException failure) {
       stage.forEach(change -> failed.accept(change, failure));
     }
@@ -85,7 +100,7 @@ record Queries(ScriptFiles script, SqlClient client, Duration timeout) {
 
   private boolean isValid(boolean isLastAttempt) {
     try {
-      var _ = script.apply(client, true);
+      var _ = script.validate(client);
       return true;
     } catch (CliException rejected) {
       if (isLastAttempt) {

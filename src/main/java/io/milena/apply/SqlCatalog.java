@@ -91,7 +91,7 @@ record SqlCatalog(Map<String, JsonNode> entries) {
                         type.path("type").asText())));
     // A statement that has created both a source and its query appears once.
     Map<String, JsonNode> byStatement = new LinkedHashMap<>();
-    Stream.concat(of("source/"), of("query/"))
+    Stream.concat(of("source/"), of("query/").filter(this::isCurrent))
         .forEach(entry -> byStatement.put(entry.path("statement").asText(), entry));
     Map<String, String> settings = Map.of();
     for (String statement :
@@ -104,6 +104,14 @@ record SqlCatalog(Map<String, JsonNode> entries) {
       script.append(statement).append(statement.contains("--") ? "\n;\n\n" : ";\n\n");
     }
     return script.toString();
+  }
+
+  /** During a rebuild, a table has two queries, of which only one has its present definition. */
+  private boolean isCurrent(JsonNode query) {
+    JsonNode table = entries.get("source/" + query.at("/sink/name").asText());
+    return table == null
+        || !query.at("/sink/kind").asText().equals("TABLE")
+        || table.path("statement").equals(query.path("statement"));
   }
 
   private Stream<JsonNode> of(String prefix) {

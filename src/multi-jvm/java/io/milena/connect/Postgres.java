@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 
 /** A server from Debian's PostgreSQL package with logical decoding, and a database named shop. */
-final class Postgres implements AutoCloseable {
+public final class Postgres implements AutoCloseable {
 
   private static final Path RELEASES = Path.of("/usr/lib/postgresql");
 
@@ -22,7 +22,7 @@ final class Postgres implements AutoCloseable {
   private final Path programs;
   private final Path directory;
 
-  Postgres() throws IOException, InterruptedException {
+  public Postgres() throws IOException, InterruptedException {
     assumeTrue(Files.isDirectory(RELEASES), "no PostgreSQL here: install the package postgresql");
     try (Stream<Path> releases = Files.list(RELEASES)) {
       programs = releases.max(Comparator.naturalOrder()).orElseThrow().resolve("bin");
@@ -40,7 +40,7 @@ final class Postgres implements AutoCloseable {
   }
 
   /** Runs statements as the owner of the database, who is not a superuser. */
-  String sql(String statements) throws IOException, InterruptedException {
+  public String sql(String statements) throws IOException, InterruptedException {
     return psql("debezium", "shop", statements);
   }
 

@@ -157,6 +157,8 @@ class HelmChartIT {
           config.listener.name.http.ssl.client.auth=REQUIRED | kubelet's probes
           config.ssl\\.keystore\\.password=literal           | secretKeyRef
           sql.enabled=true,sql.config.a.password=literal     | secretKeyRef
+          sql.enabled=true,sql.replicas=2                    | need shared checkpoints
+          sql.enabled=true,sql.sharedCheckpoints=true        | requires tier.url
           config.milena.secure=false                         | must not contain milena.secure
           config.milena.cluster.ca-directory=/ca             | must not contain milena.cluster.ca
           config.num.partitions=1,config.num\\.partitions=2  | specified twice

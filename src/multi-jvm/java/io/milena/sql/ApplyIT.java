@@ -108,6 +108,10 @@ class ApplyIT {
           .doesNotContain("- pipeline");
       assertThat(run(ExitCode.OK, "apply " + clone + " --prune --yes")).contains("- pipeline out");
 
+      write(clone.resolve("sql/a.sql"), sql.replace("UCASE", "LCASE"));
+      assertThat(run(ExitCode.OK, "apply " + clone))
+          .containsSubsequence("~ sql Stream LOUD", "keeps its state", "LCASE", "applied");
+
       server.kill();
       run(ExitCode.OK, "topics create anchor unused");
       write(directory.resolve("few/topics.yaml"), "topics: {anchor: }");

@@ -477,6 +477,19 @@ class SqlRecoveryIT {
     assertThat(numbers("CORRUPT")).containsExactly(1, 2);
   }
 
+  /** A restored cluster has another ID, but the same topic IDs. */
+  @Test
+  void queryDoesNotContinueOnAnotherCluster() throws Exception {
+    String id = pausedCount("RESTORED");
+    Files.writeString(file("cluster.id"), "the-original-cluster");
+    server.produce("in_RESTORED", "k", "{}");
+
+    server.client().execute("RESUME " + id);
+
+    server.awaitFailure("RESTORED", "restored from a backup");
+    assertThat(numbers("RESTORED")).containsExactly(1);
+  }
+
   @Test
   void onlyOneCopyOfTheDirectoryRunsItsQueries() throws Exception {
     String id = pausedCount("MOVED");

@@ -383,8 +383,7 @@ class SqlServerIT {
     Await.until(() -> !records("T" + n).isEmpty(), "the table has a row");
     client.execute("DROP TABLE t${n}");
 
-    assertRejected(
-        "CREATE TABLE t${n} AS SELECT k, COUNT(*) FROM ${n} GROUP BY k", "already has records");
+    assertRejected("CREATE TABLE t${n} AS SELECT v, COUNT(*) FROM ${n} GROUP BY v", "its key");
     assertRejected(
         "CREATE OR REPLACE STREAM s${n} AS SELECT k, v FROM ${n} PARTITION BY v",
         "changes its key");
@@ -410,9 +409,6 @@ class SqlServerIT {
     client.execute("CREATE TABLE t${n} AS SELECT k, COUNT(*) FROM ${n} GROUP BY k");
 
     assertRejected("DROP STREAM ${n}", "is used by CTAS_T" + n);
-    assertRejected(
-        "CREATE OR REPLACE TABLE t${n} AS SELECT k, SUM(v) FROM ${n} GROUP BY k",
-        "cannot be replaced");
     assertRejected(
         "CREATE STREAM x${n} WITH (KAFKA_TOPIC = '${n}') AS SELECT * FROM ${n}",
         "which it also reads");
@@ -596,7 +592,7 @@ class SqlServerIT {
 
     for (boolean isDryRun : List.of(true, false)) {
       assertThatThrownBy(() -> client.apply(insert + "1 EMIT CHANGES", isDryRun))
-          .hasMessageContaining("TERMINATE " + id);
+          .hasMessageContaining("QUERY_ID = '" + id);
     }
     assertThat(queries()).hasSize(2);
 

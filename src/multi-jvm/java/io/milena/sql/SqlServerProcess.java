@@ -61,7 +61,7 @@ public final class SqlServerProcess implements AutoCloseable {
 
   private final ServerDirectory directory;
   private final String bootstrap;
-  private final Scripts scripts;
+  private Scripts scripts;
   private final Map<String, Object> clientSettings = new HashMap<>();
 
   /** Creates a server without starting it. */
@@ -107,6 +107,13 @@ public final class SqlServerProcess implements AutoCloseable {
       shared = server;
     }
     return shared;
+  }
+
+  /** Adds variables to the environment of the server and of the commands. */
+  public void setEnvironment(Map<String, String> variables) {
+    Map<String, String> all = new HashMap<>(scripts.environment());
+    all.putAll(variables);
+    scripts = new Scripts(all);
   }
 
   /** Starts or restarts the server, and waits until it is ready. */
@@ -277,13 +284,17 @@ public final class SqlServerProcess implements AutoCloseable {
 
   /** Returns the committed records of partition 0 of a topic, as far as they are stable now. */
   public List<ConsumerRecord<String, String>> consume(String topic) {
+    return consume(new TopicPartition(topic, 0));
+  }
+
+  /** Like {@link #consume(String)}, for any partition. */
+  public List<ConsumerRecord<String, String>> consume(TopicPartition partition) {
     Map<String, Object> settings = new HashMap<>(clientSettings);
     settings.put("isolation.level", "read_committed");
     settings.put("auto.offset.reset", "earliest");
     settings.put("fetch.max.wait.ms", "20");
     try (KafkaConsumer<String, String> consumer =
         new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
-      TopicPartition partition = new TopicPartition(topic, 0);
       consumer.assign(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).get(partition);
       List<ConsumerRecord<String, String>> records = new ArrayList<>();

@@ -80,6 +80,30 @@ class SqlUpgradeIT {
           .isEqualTo("at_least_once");
       assertThat(server.command(1, "check"))
           .contains("Query CSAS_AVRO_1 has the rules of an earlier release");
+
+      repeatedStatementsGetTheCurrentRules(server);
+    }
+  }
+
+  private static void repeatedStatementsGetTheCurrentRules(SqlServerProcess server)
+      throws Exception {
+    for (String statement : QUERIES.split(";\n", -1)) {
+      if (statement.matches("CREATE \\w+ (avro|of_table|windowed) .*")) {
+        server.client().execute(statement.replace("CREATE", "CREATE OR REPLACE"));
+      }
+    }
+    server
+        .client()
+        .execute(
+            "INSERT INTO s VALUES ('a', 100, '2026-01-04T00:00:00.123', STRUCT(t :="
+                + " '10:00:00'))");
+
+    awaitRows(server, "SELECT total, last FROM of_table", "[102,\"2026-01-04T00:00:00.123\"]");
+    awaitRows(server, "SELECT total FROM windowed WHERE k = 'a'", "[111]");
+    awaitRows(server, "SELECT COUNT(*), SUM(v) FROM avro", "[4,113]");
+    for (String sink : List.of("AVRO", "OF_TABLE", "WINDOWED")) {
+      assertThat(server.query(sink).path("processingGuarantee").asText())
+          .isEqualTo("exactly_once_v2");
     }
   }
 

@@ -246,6 +246,14 @@ class BuiltInRetentionTest {
   }
 
   @Test
+  void deadLettersOfATableExpire() throws Exception {
+    fill("customers", Map.of("cleanup.policy", "compact"));
+    fill("customers-sql-dead-letters", Map.of());
+    ageAfterReaders(segmentsOf("customers-sql-dead-letters"));
+    awaitStart("customers-sql-dead-letters", RECORDS);
+  }
+
+  @Test
   void tieredRecordsCountFromTheirUploadAndWaitForAGroup() throws Exception {
     fill("tiered", Map.of("remote.storage.enable", "true"));
     Await.until(

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.milena.sql.expression.Types;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Routine;
 import io.milena.sql.state.Horizon;
 import io.milena.sql.state.Processor;
@@ -20,6 +21,7 @@ import org.apache.flink.api.common.state.ListState;
 import org.apache.flink.api.common.state.ListStateDescriptor;
 import org.apache.flink.api.common.state.MapState;
 import org.apache.flink.api.common.state.MapStateDescriptor;
+import org.apache.flink.api.common.state.OperatorStateStore;
 import org.apache.flink.api.common.typeutils.base.LongSerializer;
 import org.apache.flink.api.java.functions.KeySelector;
 import org.apache.flink.runtime.state.StateInitializationContext;
@@ -114,10 +116,13 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
 
   @Override
   public void initializeState(StateInitializationContext initialization) throws Exception {
+    OperatorStateStore store = initialization.getOperatorStateStore();
+    ListStateDescriptor<Long> name = new ListStateDescriptor<>("horizon", LongSerializer.INSTANCE);
+    // After a change of the parallelism, a task can have the keys of any earlier one.
     savedHorizon =
-        initialization
-            .getOperatorStateStore()
-            .getListState(new ListStateDescriptor<>("horizon", LongSerializer.INSTANCE));
+        flink.version() == PlanVersion.V2
+            ? store.getListState(name)
+            : store.getUnionListState(name);
   }
 
   @Override
@@ -144,7 +149,8 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     keyed.input = element;
     routine.value.processor().process(row.subList(keys + 1, row.size()), streamTime, keyed);
     if (!followsWatermarks()
-        && keyed.horizon.onRow(streamTime, getProcessingTimeService().getCurrentProcessingTime())) {
+        && keyed.horizon.onRow(
+            keyed.lowest(streamTime), getProcessingTimeService().getCurrentProcessingTime())) {
       getTimeServiceManager().orElseThrow().advanceWatermark(new Watermark(keyed.horizon()));
     }
   }
@@ -211,6 +217,13 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     private final SqlType.MapOf type = routine.value.processor().stateType();
     private final BinaryRows names = new BinaryRows(flink, List.of(type.key()));
     private final Horizon horizon;
+
+    /** The job, or null if this task gets all rows of the operator. */
+    private final @Nullable Rejections job =
+        getRuntimeContext().getTaskInfo().getNumberOfParallelSubtasks() > 1
+            ? rejections.value.get()
+            : null;
+
     private final MapState<RowData, RowData> state;
     private final InternalTimerService<VoidNamespace> timers;
     private List<@Nullable Object> key = List.of();
@@ -229,6 +242,11 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
       this.timers =
           getInternalTimerService(
               "expiration", VoidNamespaceSerializer.INSTANCE, ProcessorOperator.this);
+    }
+
+    /** A partition that is behind holds back the horizon, even if its rows go to other tasks. */
+    long lowest(long streamTime) {
+      return job == null ? streamTime : Math.min(streamTime, job.lowestStreamTime());
     }
 
     @Override

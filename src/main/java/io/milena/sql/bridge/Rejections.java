@@ -23,4 +23,10 @@ public interface Rejections {
 
   /** Reports a row that is dropped because its group is NULL. */
   void onNullGroup();
+
+  /**
+   * Returns the lowest stream time of the rows that the sources have read in the last hour or two.
+   * State that expires before this time would make their successors late.
+   */
+  long lowestStreamTime();
 }

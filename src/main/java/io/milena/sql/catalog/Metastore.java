@@ -40,9 +40,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores what users have defined in a compacted topic with one partition. A key is {@code
- * source/NAME}, {@code type/NAME}, {@code query/ID}, {@code position/UUID} or {@code server/ID},
- * and a value is JSON with a {@code version}. The topic is created by the first write. This class
- * is thread-safe.
+ * source/NAME}, {@code type/NAME}, {@code query/ID}, {@code position/UUID}, {@code dropped/TOPIC}
+ * or {@code server/ID}, and a value is JSON with a {@code version}. The topic is created by the
+ * first write. This class is thread-safe.
  */
 public final class Metastore implements AutoCloseable {
 
@@ -53,6 +53,7 @@ public final class Metastore implements AutoCloseable {
   private static final String SOURCE = "source/";
   private static final String TYPE = "type/";
   private static final String QUERY = "query/";
+  private static final String DROPPED = "dropped/";
   private static final String SERVER = "server/";
 
   private static final JsonMapper JSON =
@@ -74,12 +75,18 @@ public final class Metastore implements AutoCloseable {
       Map<String, StoredSource> sources,
       Map<String, StoredType> types,
       Map<String, StoredQuery> queries,
+      Map<String, DroppedTable> dropped,
       Map<String, StoredServer> servers,
       Set<String> unreadable) {
 
     private static Snapshot empty() {
       return new Snapshot(
-          new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), new TreeSet<>());
+          new TreeMap<>(),
+          new TreeMap<>(),
+          new TreeMap<>(),
+          new TreeMap<>(),
+          new TreeMap<>(),
+          new TreeSet<>());
     }
 
     /** Returns a copy that the caller may change. */
@@ -88,6 +95,7 @@ public final class Metastore implements AutoCloseable {
           new TreeMap<>(sources),
           new TreeMap<>(types),
           new TreeMap<>(queries),
+          dropped,
           servers,
           unreadable);
     }
@@ -181,6 +189,7 @@ public final class Metastore implements AutoCloseable {
           case SOURCE -> parsed.sources().put(name, JSON.treeToValue(value, StoredSource.class));
           case TYPE -> parsed.types().put(name, JSON.treeToValue(value, StoredType.class));
           case QUERY -> parsed.queries().put(name, JSON.treeToValue(value, StoredQuery.class));
+          case DROPPED -> parsed.dropped().put(name, JSON.treeToValue(value, DroppedTable.class));
           case SERVER -> parsed.servers().put(name, JSON.treeToValue(value, StoredServer.class));
           case QueryPositions.KEY -> {} // Only the nodes read them.
           default -> throw new IOException("its kind is unknown");
@@ -212,6 +221,11 @@ public final class Metastore implements AutoCloseable {
   /** Stores a query, or removes it if {@code query} is null. */
   public void putQuery(String id, @Nullable StoredQuery query) {
     write(QUERY + id, query);
+  }
+
+  /** Stores the table whose rows remain in a topic, or removes it if {@code table} is null. */
+  public void putDropped(String topic, @Nullable DroppedTable table) {
+    write(DROPPED + topic, table);
   }
 
   /** Stores the positions of a query, or removes them if {@code positions} is null. */

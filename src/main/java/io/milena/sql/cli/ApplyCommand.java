@@ -17,15 +17,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Creates the streams, tables and queries that files define. */
+/** Creates and replaces the streams, tables and queries that files define. */
 @Command(
     name = "apply",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Create what .sql files define and what does not exist yet.",
+      "Create what .sql files define, and replace what has changed.",
       "The files form one script, in the order of their names. All of it is validated before"
-          + " anything is changed. Nothing is dropped."
+          + " anything is changed. Nothing is dropped. The command waits for the tables that it"
+          + " rebuilds."
     },
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena sql apply queries --dry-run", "  bin/milena sql apply queries"})
@@ -39,7 +40,7 @@ final class ApplyCommand implements Callable<Integer> {
 
   @Option(
       names = "--dry-run",
-      description = "Validate the statements and show what would be created.")
+      description = "Validate the statements and show what would be created, replaced or rebuilt.")
   private boolean isDryRun;
 
   @Mixin private ClientOptions options = new ClientOptions();
@@ -49,8 +50,8 @@ final class ApplyCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     ScriptFiles script = new ScriptFiles(files());
     SqlClient client = options.connect(output);
-    JsonNode results = script.apply(client, true);
-    results = isDryRun ? results : script.apply(client, false);
+    JsonNode results = script.validate(client);
+    results = isDryRun ? results : script.apply(client, output::note);
     if (output.isJson()) {
       output.json(results);
     } else {

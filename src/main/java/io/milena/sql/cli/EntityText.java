@@ -99,7 +99,9 @@ final class EntityText {
             "SKIPPED",
             "LATE",
             "ERRORS",
-            "CHECKPOINT");
+            "CHECKPOINT",
+            "ENGINE",
+            "TASKS");
     List<String> failures = new ArrayList<>();
     for (JsonNode query : queries) {
       JsonNode age = query.path("checkpointAgeMs");
@@ -115,7 +117,19 @@ final class EntityText {
           query.path("skippedRecords").asText(),
           query.path("lateRecords").asText(),
           query.path("expressionErrors").asText(),
-          age.isNumber() ? Duration.ofMillis(age.asLong()).toSeconds() + " s ago" : "none");
+          age.isNumber() ? Duration.ofMillis(age.asLong()).toSeconds() + " s ago" : "none",
+          query.path("engine").asText("-"),
+          query.path("parallelism").asText("-"));
+
+      if (query.has("rebuild")) {
+        failures.add(
+            "%s rebuilds %s, and is in the phase %s."
+                .formatted(
+                    query.path("id").asText(),
+                    query.at("/sinks/0").asText(),
+                    query.path("rebuild").asText()));
+      }
+
       for (JsonNode error : query.path("queryErrors")) {
         Instant time =
             Instant.ofEpochMilli(error.path("timestamp").asLong()).truncatedTo(ChronoUnit.SECONDS);

@@ -132,6 +132,11 @@ final class LocalServer {
     ServerDirectory.Endpoint endpoint = directory().readEndpoint();
     // A concurrent command may have started the server with its own settings.
     Map<String, String> server = storedSettings(connection).orElse(Map.of());
+    if (endpoint.isStandby()) {
+      SqlClient active = RemoteServer.throughNode(connection);
+      active.useService(server.getOrDefault(ServerDirectory.SERVICE_ID, "default"));
+      return active;
+    }
     boolean isOperator =
         Stream.of(
                 SaslConfigs.SASL_JAAS_CONFIG,

@@ -1,6 +1,7 @@
 package io.milena.sql.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.sql.client.SqlClient;
@@ -11,11 +12,13 @@ import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -23,6 +26,7 @@ import java.util.regex.Pattern;
 public final class ScriptFiles {
 
   private static final Pattern POSITION = Pattern.compile("^line (\\d+):");
+  private static final Duration REBUILD_TIMEOUT = Duration.ofHours(6);
 
   private final StringBuilder script = new StringBuilder();
   private final NavigableMap<Long, Path> firstLines = new TreeMap<>();
@@ -41,11 +45,41 @@ public final class ScriptFiles {
   }
 
   /**
-   * Applies or validates the script, and returns the results of its statements.
+   * Validates the script, and returns what its statements would do.
    *
    * @throws CliException if a statement is rejected, with its file and line
    */
-  public JsonNode apply(SqlClient client, boolean isDryRun) {
+  public JsonNode validate(SqlClient client) {
+    return send(client, true);
+  }
+
+  /**
+   * Applies the script, waits for its rebuilds, and returns the results of its statements.
+   *
+   * @param onWait receives the state of a rebuild, about twice a minute
+   * @throws CliException if a statement is rejected, or a rebuild fails or exceeds {@link
+   *     #REBUILD_TIMEOUT}
+   */
+  public JsonNode apply(SqlClient client, Consumer<String> onWait) {
+    long deadlineNanos = System.nanoTime() + REBUILD_TIMEOUT.toNanos();
+    ArrayNode results = (ArrayNode) send(client, false);
+    for (JsonNode pending; (pending = results.findParent("pending")) != null; ) {
+      String state = pending.at("/commandStatus/message").asText();
+      if (System.nanoTime() - deadlineNanos > 0) {
+        throw new CliException(ExitCode.FAILURE, state + " Apply the files again to continue.");
+      }
+      onWait.accept(state);
+      JsonNode next = send(client, false); // The server waits for the rebuild.
+      for (int i = 0; i < results.size(); i++) {
+        if (results.get(i).has("pending")) {
+          results.set(i, next.get(i));
+        }
+      }
+    }
+    return results;
+  }
+
+  private JsonNode send(SqlClient client, boolean isDryRun) {
     try {
       return client.apply(text(), isDryRun);
     } catch (SqlClient.RejectedException rejected) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
 
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
@@ -11,6 +12,7 @@ import io.milena.cli.Installation;
 import io.milena.cli.service.ServiceJava;
 import io.milena.connect.cli.local.MavenArtifacts;
 import io.milena.sql.client.ServerDirectory;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
@@ -22,11 +24,19 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 
 /** Builds the command line of the SQL server's JVM, and downloads its libraries on first use. */
 final class ServerJava {
+
+  /** The AWS SDK, for checkpoints in a bucket. */
+  private static final String BUCKET_LIBRARIES =
+      "annotations|arns|auth|aws-[a-z-]+|checksums(-spi)?|crt-core|endpoints-spi|eventstream"
+          + "|http-(auth|client)[a-z-]*|identity-spi|json-utils|metrics-spi|profiles|protocol-core"
+          + "|reactive-streams|regions|retries(-spi)?|s3|sdk-core|sts|third-party-jackson-core"
+          + "|url-connection-client|utils(-lite)?";
 
   private ServerJava() {}
 
@@ -92,6 +102,7 @@ final class ServerJava {
   /** Returns the command line of a server that uses the libraries in a directory. */
   static List<String> command(Path libraries, ServerDirectory directory) throws IOException {
     List<String> flags = new ArrayList<>(List.of("-Djava.io.tmpdir=" + directory.temporary()));
+    flags.add("-Dmilena.sql.job.jars=" + jobJars(libraries));
     flags.addAll(ServiceJava.flags(directory, "MILENA_SQL_OPTS"));
     // By default, glibc keeps freed memory in an arena for each of Flink's many threads.
     List<String> command = new ArrayList<>(List.of("env", "MALLOC_ARENA_MAX=2"));
@@ -105,9 +116,30 @@ final class ServerJava {
   }
 
   private static List<Path> classPath(Path libraries) throws IOException {
+    List<Path> classPath = classPath(libraries, _ -> true);
+    classPath.addAll(ServiceJava.nodeLibraries(BUCKET_LIBRARIES));
+    return classPath.stream().distinct().toList();
+  }
+
+  /**
+   * Returns the jars that a job needs in addition to those of a Flink distribution. It signs no
+   * certificate.
+   */
+  private static String jobJars(Path libraries) throws IOException {
+    return classPath(libraries, name -> name.contains("kafka")).stream()
+        .filter(jar -> !String.valueOf(jar.getFileName()).matches("(slf4j|logback|bc[a-z]+)-.*"))
+        .map(Path::toString)
+        .collect(joining(File.pathSeparator));
+  }
+
+  private static List<Path> classPath(Path libraries, Predicate<String> isNeeded)
+      throws IOException {
     List<Path> classPath = new ArrayList<>();
     try (Stream<Path> flink = Files.list(libraries)) {
-      flink.sorted().forEach(classPath::add);
+      flink
+          .filter(jar -> isNeeded.test(String.valueOf(jar.getFileName())))
+          .sorted()
+          .forEach(classPath::add);
     }
     classPath.addAll(Installation.classesWith("sql"));
     classPath.addAll(ServiceJava.nodeLibraries(ServiceJava.PRIVATE_CLIENT_LIBRARIES));

@@ -47,7 +47,9 @@ final class StartCommand implements Callable<Integer> {
   @Option(
       names = "-o",
       paramLabel = "KEY=VALUE",
-      description = "ksql.service.id, or the default of a property for SET. Repeatable.")
+      description =
+          "ksql.service.id, checkpoints.url, flink.url, or the default of a property for SET."
+              + " Repeatable.")
   private Map<String, String> overrides = new LinkedHashMap<>();
 
   @Mixin private LocalServer server = new LocalServer();
@@ -74,12 +76,13 @@ final class StartCommand implements Callable<Integer> {
       return ExitCode.OK;
     }
     long pid = service.pid().orElse(-1);
-    String url = directory.readEndpoint().url();
+    ServerDirectory.Endpoint endpoint = directory.readEndpoint();
+    String url = endpoint.url();
     if (output.isJson()) {
       output.json(
           Output.object().put("pid", pid).put("url", url).put("data", directory.path().toString()));
     } else {
-      output.line("SQL server is ready at %s (pid %d)".formatted(url, pid));
+      output.line("SQL server is %s at %s (pid %d)".formatted(endpoint.state(), url, pid));
     }
     return ExitCode.OK;
   }

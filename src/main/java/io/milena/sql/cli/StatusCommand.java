@@ -37,7 +37,10 @@ final class StatusCommand implements Callable<Integer> {
     long pid = service.pid().orElse(-1);
     JsonNode listing;
     try {
-      listing = SqlClient.of(endpoint).execute("SHOW QUERIES").path(0);
+      listing =
+          endpoint.isStandby()
+              ? Output.object().put("@type", "queries").set("queries", Output.array())
+              : SqlClient.of(endpoint).execute("SHOW QUERIES").path(0);
     } catch (IOException | SqlClient.RejectedException failure) {
       throw RequestFailure.of(failure);
     }
@@ -50,8 +53,12 @@ final class StatusCommand implements Callable<Integer> {
               .set("queries", listing.path("queries")));
     } else {
       output.line(
-          "SQL server is running at %s (pid %d), with its log in %s"
-              .formatted(endpoint.url(), pid, server.directory().log()));
+          "SQL server is %s at %s (pid %d), with its log in %s"
+              .formatted(
+                  endpoint.isStandby() ? endpoint.state() : "running",
+                  endpoint.url(),
+                  pid,
+                  server.directory().log()));
       EntityText.lines(listing).forEach(output::line);
     }
     return listing.path("queries").findValuesAsText("state").contains("ERROR")

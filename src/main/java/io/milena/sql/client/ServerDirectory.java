@@ -23,8 +23,15 @@ public record ServerDirectory(Path path) implements ServiceDirectory {
    * The address of a running server, and the secret that authenticates its operator.
    *
    * @param token the bearer token, which changes with each start
+   * @param isStandby whether another server runs the queries and the statements
    */
-  public record Endpoint(String url, String token) {}
+  public record Endpoint(String url, String token, boolean isStandby) {
+
+    /** Returns the word that follows "The server is". */
+    public String state() {
+      return isStandby ? "a standby" : "ready";
+    }
+  }
 
   @Override
   public String kind() {
@@ -49,12 +56,17 @@ public record ServerDirectory(Path path) implements ServiceDirectory {
   /** Reads the endpoint, which is valid only while the server is running. */
   public Endpoint readEndpoint() throws IOException {
     Map<String, String> ready = PropertiesFile.read(ready());
-    return new Endpoint(ready.getOrDefault("url", ""), ready.getOrDefault("token", ""));
+    return new Endpoint(
+        ready.getOrDefault("url", ""),
+        ready.getOrDefault("token", ""),
+        Boolean.parseBoolean(ready.get("standby")));
   }
 
   /** Announces that the server is ready. */
   public void writeEndpoint(Endpoint endpoint) throws IOException {
     AtomicFileWriter.writeSecret(
-        ready(), "url=%s\ntoken=%s\n".formatted(endpoint.url(), endpoint.token()));
+        ready(),
+        "url=%s\ntoken=%s\nstandby=%s\n"
+            .formatted(endpoint.url(), endpoint.token(), endpoint.isStandby()));
   }
 }

@@ -2,10 +2,13 @@ package io.milena.sql.embedded;
 
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.security.CertificateAuthority;
+import io.milena.sql.flink.FlinkCluster;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.PlannedJob;
 import io.milena.sql.flink.RunningJob;
+import io.milena.sql.kafka.Credentials;
 import io.milena.sql.kafka.StatementException;
+import io.milena.sql.recovery.Checkpoints;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +25,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.configuration.Configuration;
@@ -36,10 +41,23 @@ import org.slf4j.LoggerFactory;
  * client could run any code. Both listen on the loopback interface, and require a TLS client
  * certificate that only the server's directory contains.
  */
-public final class EmbeddedFlink implements AutoCloseable {
+public final class EmbeddedFlink implements FlinkCluster, AutoCloseable {
 
   /** The number of jobs that can run at the same time. */
-  public static final int SLOTS = 64;
+  public static final int JOBS_MAX = 64;
+
+  private static final int CORES = Runtime.getRuntime().availableProcessors();
+
+  /** The network buffers of a job grow with the square of its parallelism. */
+  private static final int PARALLELISM_MAX = 8;
+
+  /** The slots that jobs share beyond their first one. More tasks would find no idle core. */
+  private static final int SHARED_SLOTS = Math.clamp(4L * (CORES - 1), PARALLELISM_MAX, 32);
+
+  /** The reserve is for a job whose slots another one has taken since it was planned. */
+  private static final int SLOTS = JOBS_MAX + SHARED_SLOTS + PARALLELISM_MAX;
+
+  private static final String NETWORK_MEMORY = (48 + 3 * SHARED_SLOTS) + "m";
 
   /** The memory for sorting and hashing in a one-shot query, which spills to disk beyond it. */
   private static final int MANAGED_MEGABYTES_PER_SLOT = 96;
@@ -59,6 +77,7 @@ public final class EmbeddedFlink implements AutoCloseable {
   private final ForgetfulCluster cluster;
   private final Set<EmbeddedJob> jobs = ConcurrentHashMap.newKeySet();
   private final AtomicLong endedJobs = new AtomicLong();
+  private final AtomicInteger freeSlots = new AtomicInteger(SHARED_SLOTS);
 
   private EmbeddedFlink(ForgetfulCluster cluster) {
     this.cluster = cluster;
@@ -111,6 +130,8 @@ public final class EmbeddedFlink implements AutoCloseable {
         .forEach(name -> settings.put(name, LOOPBACK));
     settings.put("rest.bind-port", "0");
     settings.put("web.submit.enable", "false");
+    // Flink ignores this setting in the configuration of a job.
+    settings.put("execution.checkpointing.num-retained", Integer.toString(Checkpoints.RETAINED));
     settings.put("security.ssl.protocol", "TLSv1.3");
     settings.put("security.ssl.algorithms", "TLS_AES_128_GCM_SHA256");
     settings.put("security.ssl.rest.authentication-enabled", "true");
@@ -125,8 +146,8 @@ public final class EmbeddedFlink implements AutoCloseable {
     settings.put("io.tmp.dirs", temporary.toString());
     settings.put("web.tmpdir", temporary.toString());
     settings.put("taskmanager.memory.managed.size", SLOTS * MANAGED_MEGABYTES_PER_SLOT + "m");
-    settings.put("taskmanager.memory.network.min", "48m");
-    settings.put("taskmanager.memory.network.max", "48m");
+    settings.put("taskmanager.memory.network.min", NETWORK_MEMORY);
+    settings.put("taskmanager.memory.network.max", NETWORK_MEMORY);
     settings.put("taskmanager.memory.framework.off-heap.batch-shuffle.size", "8m");
     settings.put("taskmanager.network.sort-shuffle.min-buffers", "16");
     settings.put("state.backend.rocksdb.memory.fixed-per-tm", "128m");
@@ -159,10 +180,20 @@ public final class EmbeddedFlink implements AutoCloseable {
     AtomicFileWriter.write(file, bytes.toByteArray());
   }
 
-  /**
-   * Submits a job with checkpoints. It ends only after Flink has stopped changing its directory.
-   */
-  public RunningJob submitPersistent(PlannedJob job) {
+  @Override
+  public int parallelism(int wanted, boolean isExplicit, int held) {
+    int available = Math.min(PARALLELISM_MAX, Math.max(1, held) + Math.max(0, freeSlots.get()));
+    return Math.min(isExplicit ? wanted : Math.min(wanted, CORES), available);
+  }
+
+  @Override
+  public Map<String, String> prepare(JobContext job) {
+    return Map.of();
+  }
+
+  /** The job ends only after Flink has stopped changing its directory. */
+  @Override
+  public RunningJob submitPersistent(PlannedJob job, Supplier<Credentials.Token> tokens) {
     return submit(job, cluster.cleanupOf(job.graph().getJobID()));
   }
 
@@ -179,6 +210,8 @@ public final class EmbeddedFlink implements AutoCloseable {
           StatementException.await(cluster.submitJob(job.graph()), "start the query").getJobID();
       EmbeddedJob running = new EmbeddedJob(cluster, id, context, cleanup);
       jobs.add(running);
+      int sharedSlots = job.parallelism() - 1;
+      freeSlots.addAndGet(-sharedSlots);
       if (job.graph().getJobType() == JobType.STREAMING) {
         running.end().thenRunAsync(this::collectEndedJobs);
       }
@@ -186,6 +219,7 @@ public final class EmbeddedFlink implements AutoCloseable {
           .end()
           .thenRun(() -> {
             jobs.remove(running);
+            freeSlots.addAndGet(sharedSlots);
             context.unregister();
           });
       return running;

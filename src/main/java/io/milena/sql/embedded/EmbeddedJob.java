@@ -3,7 +3,7 @@ package io.milena.sql.embedded;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.RunningJob;
 import io.milena.sql.recovery.JobReport;
-import java.nio.file.Path;
+import io.milena.sql.recovery.Location;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -104,8 +104,7 @@ final class EmbeddedJob implements RunningJob {
   }
 
   @Override
-  public CompletableFuture<?> suspend(Path directory) {
-    return cluster.stopWithSavepoint(
-        id, directory.toUri().toString(), false, SavepointFormatType.NATIVE);
+  public CompletableFuture<?> suspend(Location directory) {
+    return cluster.stopWithSavepoint(id, directory.url(), false, SavepointFormatType.NATIVE);
   }
 }

@@ -28,7 +28,7 @@ import org.apache.flink.util.Reference;
 @SuppressWarnings("try") // Flink declares that close() throws Exception.
 final class ForgetfulCluster extends MiniCluster {
 
-  private static final int FINISHED_JOBS_MAX = 2 * EmbeddedFlink.SLOTS;
+  private static final int FINISHED_JOBS_MAX = 2 * EmbeddedFlink.JOBS_MAX;
 
   private final Map<JobID, CompletableFuture<Void>> cleanups = new ConcurrentHashMap<>();
 

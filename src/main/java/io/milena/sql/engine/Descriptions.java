@@ -208,14 +208,18 @@ record Descriptions(TableCache tables, PersistentQueries persistent) {
   private ObjectNode explain(Request request, Translation translation, ObjectNode description) {
     Entities.addFields(
         description, translation.output().columns().subList(0, translation.output().visible()));
-    JobContext unused =
-        new JobContext(
-            "explain", translation, request.cluster(), tables, Tolerance.of(false), null);
     description.put(
         "executionPlan",
         translation.direct() == null
-            ? JobPlanner.explain(unused)
+            ? plan(request, translation)
             : "The server reads the table's current rows from memory, without a Flink job.");
     return Entities.of(request, "queryDescription").set("queryDescription", description);
+  }
+
+  /** Returns Flink's execution plan for a query. */
+  String plan(Request request, Translation translation) {
+    return JobPlanner.explain(
+        new JobContext(
+            "explain", translation, request.cluster(), tables, Tolerance.of(false), null));
   }
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.catalog.Metastore;
+import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.http.QueryHealth;
@@ -17,7 +18,6 @@ import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Inserts;
 import io.milena.sql.translate.Translator;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -32,6 +32,7 @@ public final class Engine implements AutoCloseable {
 
   private final Metastore metastore;
   private final PersistentQueries persistent;
+  private final Rebuilds rebuilds;
   private final ClientQueries queries;
   private final Definitions definitions;
   private final Descriptions descriptions;
@@ -40,24 +41,21 @@ public final class Engine implements AutoCloseable {
    * Creates the engine, and resumes the persistent queries in the background.
    *
    * @param users returns the owner of a persistent query, given the name
-   * @param serverId identifies the server's data directory
-   * @param checkpoints the directory that has a subdirectory for each persistent query
    * @param onFatalError is called if Flink can no longer run jobs
    */
   public Engine(
       EmbeddedFlink flink,
       Metastore metastore,
       Function<String, User> users,
-      String serverId,
-      Path checkpoints,
+      QueryHost host,
       Runnable onFatalError) {
     TableCache tables = new TableCache(Runtime.getRuntime().maxMemory() * 2 / 5);
     this.metastore = metastore;
-    this.persistent =
-        new PersistentQueries(flink, metastore, tables, users, serverId, checkpoints, onFatalError);
+    this.persistent = new PersistentQueries(host, metastore, tables, users, onFatalError);
     this.queries = new ClientQueries(flink, tables, persistent);
-    this.definitions = new Definitions(metastore, persistent, tables);
     this.descriptions = new Descriptions(tables, persistent);
+    this.rebuilds = new Rebuilds(metastore, persistent, tables, users);
+    this.definitions = new Definitions(metastore, persistent, rebuilds, tables, descriptions);
   }
 
   /** Executes a statement that returns no rows, and returns its result, if it has one. */
@@ -118,6 +116,10 @@ public final class Engine implements AutoCloseable {
         insert(request, insert);
         yield null;
       }
+      case Statement.AlterQuery alter -> {
+        StoredQuery query = request.query(alter.queryId());
+        yield Entities.status(request, rebuilds.move(query, alter.name(), alter.value()), null);
+      }
       case Statement.Show show -> descriptions.show(request, show);
       case Statement.Describe describe -> descriptions.describe(request, describe);
       case Statement.DescribeFunction describe ->
@@ -143,7 +145,7 @@ public final class Engine implements AutoCloseable {
 
   private void insert(Request request, Statement.InsertValues insert) throws InterruptedException {
     Definition target = request.definition(insert.target());
-    Definitions.requireWritable(request, target, insert.position());
+    SinkTopics.requireWritable(request, target, insert.position());
     var _ = request.cluster().require(target.topic(), AclOperation.WRITE);
     for (QueryRun run : persistent.graph().downstream(target.topic())) {
       persistent.graph().awaitJoinedTables(run.query());
@@ -206,6 +208,7 @@ public final class Engine implements AutoCloseable {
   /** Stops the persistent queries with savepoints. */
   @Override
   public void close() {
+    rebuilds.close();
     persistent.close();
   }
 }

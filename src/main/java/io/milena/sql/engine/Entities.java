@@ -7,11 +7,15 @@ import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
+import io.milena.sql.plan.Placement;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the parts of the JSON results that ksqlDB's REST API documents. */
 final class Entities {
+
+  /** The field of a result whose statement has not taken effect yet. */
+  static final String PENDING = "pending";
 
   private Entities() {}
 
@@ -35,6 +39,67 @@ final class Entities {
         .put("message", message)
         .put("queryId", queryId);
     return entity;
+  }
+
+  /** Returns the result of a CREATE. Its field {@code change} names the case for programs. */
+  private static ObjectNode change(
+      Request request, String change, String subject, String predicate, @Nullable String queryId) {
+    return status(request, subject + " " + predicate, queryId)
+        .put("change", change)
+        .put("subject", subject);
+  }
+
+  static ObjectNode unchanged(Request request, String subject, @Nullable String queryId) {
+    return change(request, "none", subject, "already exists.", queryId);
+  }
+
+  static ObjectNode created(Request request, String subject, @Nullable String queryId) {
+    return change(request, "create", subject, wouldBe(request) + "created.", queryId);
+  }
+
+  /**
+   * Returns the result of a replacement whose query, if it has one, continues at its checkpoint.
+   */
+  static ObjectNode replaced(Request request, String subject, @Nullable String queryId) {
+    String state = queryId == null ? "" : " Query " + queryId + " keeps its state and its offsets.";
+    return change(request, "replace", subject, wouldBe(request) + "replaced." + state, queryId);
+  }
+
+  private static String wouldBe(Request request) {
+    return request.session().isDryRun() ? "would be " : "";
+  }
+
+  static ObjectNode rebuilding(Request request, StoredQuery query) {
+    return request.session().isDryRun()
+        ? rebuild(
+            request,
+            query,
+            "would be rebuilt from its sources. The rows that the new query does not produce would"
+                + " then be deleted.")
+        : rebuild(
+                request,
+                query,
+                "is being rebuilt by query %s, and has its earlier rows until then. See SHOW QUERIES."
+                    .formatted(query.id()))
+            .put(PENDING, true);
+  }
+
+  static ObjectNode rebuilt(Request request, StoredQuery query) {
+    return rebuild(request, query, "rebuilt with query " + query.id() + ".");
+  }
+
+  private static ObjectNode rebuild(Request request, StoredQuery query, String predicate) {
+    return change(request, "rebuild", label(query.sink()), predicate, query.id());
+  }
+
+  static ObjectNode deferred(Request request) {
+    return status(request, "Not applied yet. Apply the script again after the rebuild.", null)
+        .put(PENDING, true);
+  }
+
+  /** Returns the kind and the name of a definition, for the beginning of a sentence. */
+  static String label(Definition definition) {
+    return (definition.kind() == Definition.Kind.STREAM ? "Stream " : "Table ") + definition.name();
   }
 
   static void addFields(ObjectNode description, List<Column> columns) {
@@ -122,7 +187,14 @@ final class Entities {
             .put("lateRecords", status.totals().late())
             .put("expressionErrors", status.totals().errors())
             .put("checkpointAgeMs", status.checkpointAgeMs());
+    if (query.rebuilds()) {
+      entity.put("rebuild", query.phase().name());
+    }
     entity.putObject("statusCount").put(status.state().name(), 1);
+    Placement placement = status.placement();
+    if (placement != null) {
+      entity.put("engine", placement.engine()).put("parallelism", placement.parallelism());
+    }
     entity.putArray("sinks").add(query.sink().name());
     entity.putArray("sinkKafkaTopics").add(query.sink().topic());
     query.sources().stream()

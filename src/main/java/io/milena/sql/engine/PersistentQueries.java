@@ -10,14 +10,16 @@ import io.milena.sql.http.QueryHealth;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
+import io.milena.sql.plan.Placement;
 import io.milena.sql.plan.Translation;
-import io.milena.sql.recovery.Checkpoints;
 import io.milena.sql.recovery.DirectoryClaim;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -34,7 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PersistentQueries implements AutoCloseable {
 
-  static final int QUERIES_MAX = EmbeddedFlink.SLOTS - ClientQueries.QUERIES_MAX;
+  static final int QUERIES_MAX = EmbeddedFlink.JOBS_MAX - ClientQueries.QUERIES_MAX;
 
   private static final Logger LOG = LoggerFactory.getLogger(PersistentQueries.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
@@ -46,17 +48,16 @@ final class PersistentQueries implements AutoCloseable {
     }
   }
 
-  private final EmbeddedFlink flink;
+  private final QueryHost host;
   private final Metastore metastore;
   private final TableCache tables;
   private final Function<String, User> users;
-  private final String serverId;
-  private final Path checkpoints;
+
   private final DirectoryClaim claim;
   private final Runnable onFatalError;
   private final ScheduledExecutorService supervisor =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("sql-supervisor").daemon().factory());
+      Executors.newScheduledThreadPool(
+          2, Thread.ofPlatform().name("sql-supervisor").daemon().factory());
 
   /** The queries of this server, by their UUID. */
   private final Map<String, QueryRun> runs = new ConcurrentHashMap<>();
@@ -67,31 +68,37 @@ final class PersistentQueries implements AutoCloseable {
   private boolean isFailing;
 
   PersistentQueries(
-      EmbeddedFlink flink,
+      QueryHost host,
       Metastore metastore,
       TableCache tables,
       Function<String, User> users,
-      String serverId,
-      Path checkpoints,
       Runnable onFatalError) {
-    this.flink = flink;
+    this.host = host;
     this.metastore = metastore;
     this.tables = tables;
     this.users = users;
-    this.serverId = serverId;
-    this.checkpoints = checkpoints;
+
     this.graph = new QueryGraph(runs.values(), users);
-    this.claim =
-        new DirectoryClaim(
-            checkpoints.resolve(serverId() + ".claim"),
-            server -> metastore.putServer(serverId(), server));
+    this.claim = DirectoryClaim.of(host.directory(), host.directoryId(), metastore);
     this.onFatalError = onFatalError;
     supervisor.scheduleWithFixedDelay(
         this::supervise, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    var _ =
+        supervisor.scheduleWithFixedDelay(
+            this::maintainTables, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** This can read a whole topic, so it must not delay the supervision of the queries. */
+  private void maintainTables() {
+    try {
+      tables.maintain();
+    } catch (RuntimeException | OutOfMemoryError failure) {
+      LOG.debug("Cannot refresh a table", failure); // The next lookup reports this.
+    }
   }
 
   String serverId() {
-    return serverId;
+    return host.serverId();
   }
 
   /** Plans a new query, which validates it. */
@@ -102,12 +109,15 @@ final class PersistentQueries implements AutoCloseable {
               .formatted(QUERIES_MAX));
     }
     QueryRun run = newRun(query);
-    return new Prepared(run, owner, run.plan(owner, translation));
+    try {
+      return new Prepared(run, owner, run.plan(owner, translation));
+    } catch (IOException failure) {
+      throw new StatementException("Cannot read the checkpoints: " + failure, failure);
+    }
   }
 
   private QueryRun newRun(StoredQuery query) {
-    return new QueryRun(
-        query, new Checkpoints(checkpoints.resolve(query.uuid())), flink, tables, graph);
+    return new QueryRun(query, host, tables, graph);
   }
 
   /** Stores a query and starts it. If it fails, it is restarted like any other. */
@@ -116,9 +126,11 @@ final class PersistentQueries implements AutoCloseable {
     QueryRun run = prepared.run();
     QueryRun replaced = runs.get(query.uuid());
     try {
-      claim.require(metastore.read().servers().get(serverId()));
+      requireClaim(metastore.read());
       if (replaced != null) {
         replaced.stop();
+        run.checkpoints().assignTo(replaced.query(), query);
+        metastore.putQuery(query.id(), query);
       }
       run.checkpoints().assignTo(query);
     } catch (IOException failure) {
@@ -126,7 +138,7 @@ final class PersistentQueries implements AutoCloseable {
           "Cannot create the directory for checkpoints: " + failure, failure);
     }
     if (replaced != null) {
-      update(query);
+      reconcile();
       return;
     }
     metastore.putQuery(query.id(), query);
@@ -144,6 +156,33 @@ final class PersistentQueries implements AutoCloseable {
     reconcile();
   }
 
+  /**
+   * Changes where a query runs. Its job stops with a savepoint, from which the next one resumes.
+   *
+   * @return the message for the user
+   */
+  synchronized String move(StoredQuery query, String name, String value) {
+    Map<String, String> change = Setting.validated(Map.of(name, value));
+    if (!Placement.PROPERTIES.containsAll(change.keySet())) {
+      throw new StatementException(
+          "ALTER QUERY can set only 'engine' and 'parallelism'. To change another setting of a"
+              + " table's query, SET it and repeat the statement with CREATE OR REPLACE.");
+    }
+    Map<String, String> properties = new TreeMap<>(query.properties());
+    properties.putAll(change);
+    StoredQuery moved = query.withProperties(properties);
+    if (query.serverId().equals(serverId())) {
+      var _ = host.placement(moved, 1, 0); // A query must not stop for a cluster that is missing.
+    }
+    update(moved);
+    return Optional.ofNullable(runs.get(query.uuid()))
+        .flatMap(QueryRun::placement)
+        .map(now ->
+            "%s continues with the engine '%s' and the parallelism %d."
+                .formatted(query.id(), now.engine(), now.parallelism()))
+        .orElse(query.id() + " will use this setting when it starts. See SHOW QUERIES.");
+  }
+
   /** Lets the next job of a query continue without the records that were deleted meanwhile. */
   synchronized void acceptDowntime(StoredQuery query) {
     QueryRun run = runs.get(query.uuid());
@@ -154,13 +193,17 @@ final class PersistentQueries implements AutoCloseable {
 
   /** Removes a query and its checkpoints. */
   synchronized void terminate(StoredQuery query) {
-    metastore.putQuery(query.id(), null);
     QueryRun run = runs.remove(query.uuid());
     try {
       if (run != null) {
         run.stop();
-        run.checkpoints().delete();
+        run.checkpoints().delete(); // After a crash, only the entry would lead to these files.
       }
+    } catch (IOException failure) {
+      LOG.warn("Cannot delete the checkpoints of query {}", query.id(), failure);
+    }
+    metastore.putQuery(query.id(), null);
+    try {
       if (QueryRun.isExactlyOnce(query)) {
         users
             .apply(query.owner())
@@ -168,7 +211,7 @@ final class PersistentQueries implements AutoCloseable {
             .abortTransactions(QueryRun.transactionalIdPrefix(query));
       }
       metastore.putPositions(query, null);
-    } catch (IOException | StatementException failure) {
+    } catch (StatementException failure) {
       LOG.warn("Cannot clean up after query {}", query.id(), failure);
     }
   }
@@ -178,12 +221,11 @@ final class PersistentQueries implements AutoCloseable {
       return;
     }
     try {
-      if (!flink.repair()) {
+      if (!host.embedded().repair()) {
         onFatalError.run();
       }
       reconcile();
       graph.prune();
-      tables.maintain();
       isFailing = false;
     } catch (RuntimeException | OutOfMemoryError failure) {
       if (!isFailing) {
@@ -215,9 +257,16 @@ final class PersistentQueries implements AutoCloseable {
     }
   }
 
+  /** Only the active one of the servers that share their checkpoints has persistent queries. */
+  private void requireClaim(Metastore.Snapshot stored) throws IOException {
+    if (host.shared() == null) {
+      claim.require(stored.servers().get(serverId()));
+    }
+  }
+
   private boolean holdsClaim(Metastore.Snapshot stored) {
     try {
-      claim.require(stored.servers().get(serverId()));
+      requireClaim(stored);
       return true;
     } catch (IOException | StatementException failure) {
       for (QueryRun run : runs.values()) {
@@ -232,10 +281,10 @@ final class PersistentQueries implements AutoCloseable {
     try {
       run.update(query);
       run.check();
-      if (query.isPaused()) {
+      if (!query.needsJob()) {
         run.stop();
       } else if (run.isIdle()) {
-        run.fenceEarlierRuns();
+
         User owner = users.apply(query.owner());
         launch(run, owner, run.plan(owner, QueryRun.translate(query)));
       } else if (run.takeVerification()) {
@@ -252,9 +301,13 @@ final class PersistentQueries implements AutoCloseable {
     }
   }
 
-  private void verify(QueryRun run) throws IOException {
+  private void verify(QueryRun run) {
     try {
       run.verify(users.apply(run.query().owner()));
+      run.stopIfOutgrown();
+    } catch (IOException | UncheckedIOException unavailable) {
+      // The job fails too if it cannot write its checkpoints.
+      LOG.debug("Cannot verify query {}", run.query().id(), unavailable);
     } catch (StatementException failure) {
       if (!failure.isRetriable()) {
         run.stop();
@@ -266,6 +319,28 @@ final class PersistentQueries implements AutoCloseable {
   private void launch(QueryRun run, User owner, PlannedJob job) throws IOException {
     run.start(owner, job);
     graph.onLaunch(run);
+  }
+
+  /**
+   * Returns whether this server may run a query now, and has the checkpoints of this very query.
+   */
+  synchronized boolean isLocal(StoredQuery query) {
+    QueryRun run = runs.get(query.uuid());
+    return !isClosed
+        && run != null
+        && holdsClaim(metastore.read())
+        && run.checkpoints().isAssignedTo(query);
+  }
+
+  /** See {@link QueryRun#isSuspended}. It is false if this process has not stopped the job. */
+  synchronized boolean isSuspended(StoredQuery query) {
+    QueryRun run = runs.get(query.uuid());
+    return run != null && run.isSuspended();
+  }
+
+  /** Shows a failure in the status of a query. */
+  synchronized void onFailure(StoredQuery query, Throwable failure) {
+    Optional.ofNullable(runs.get(query.uuid())).ifPresent(run -> run.onFailure(failure));
   }
 
   QueryGraph graph() {

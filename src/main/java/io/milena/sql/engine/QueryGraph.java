@@ -9,6 +9,7 @@ import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.model.Definition;
 import io.milena.sql.recovery.JobReport;
+import io.milena.sql.state.SourceClock;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -39,6 +41,9 @@ final class QueryGraph implements TableWriters {
 
   /** A join with a busy table would otherwise request one checkpoint after another. */
   private static final Duration FLUSH_INTERVAL_MIN = Duration.ofMillis(250);
+
+  /** A source reports a checkpoint shortly after its completion. */
+  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(1);
 
   /** The offsets before which a query has committed the results of its input, and when it did. */
   private record Flush(Map<TopicPartition, Long> inputEnds, long timeNanos) {}
@@ -137,7 +142,7 @@ final class QueryGraph implements TableWriters {
   }
 
   private static boolean writes(QueryRun run, String topic) {
-    return run.query().sink().topic().equals(topic);
+    return run.query().feedsSink() && run.query().sink().topic().equals(topic);
   }
 
   /** Returns all queries in groups, in which a join precedes the queries that it may wait for. */
@@ -165,16 +170,32 @@ final class QueryGraph implements TableWriters {
 
   @Override
   public void await(String topic) throws InterruptedException {
-    for (QueryRun run : upstream(topic, _ -> true)) {
-      Deadline deadline = new Deadline(STALL_TIMEOUT, true);
-      while (runs.contains(run) && !run.query().isPaused() && !catchUp(run, deadline)) {
-        if (deadline.hasPassed()) {
-          throw new StatementException(
-              "The join needs the results of query %s, which has made no progress for %d s. Repair that query, or PAUSE it to join with the rows that it has written."
-                  .formatted(run.query().id(), STALL_TIMEOUT.toSeconds()));
+    // A rebuild can take the place of a query during the wait.
+    Set<QueryRun> awaited = new HashSet<>();
+    for (boolean hasWaited = true; hasWaited; ) {
+      hasWaited = false;
+      for (QueryRun run : upstream(topic, _ -> true)) {
+        if (awaited.add(run)) {
+          await(run);
+          hasWaited = true;
         }
-        Thread.sleep(POLL_INTERVAL);
       }
+    }
+  }
+
+  private void await(QueryRun run) throws InterruptedException {
+    Deadline deadline = new Deadline(STALL_TIMEOUT, true);
+    while (runs.contains(run)
+        && !run.query().isPaused()
+        && (run.query().rebuilds() || !catchUp(run, deadline))) {
+      if (run.query().rebuilds() && !run.hasFailedWithin(STALL_TIMEOUT)) {
+        deadline = new Deadline(STALL_TIMEOUT, true); // Each of its steps has its own deadline.
+      } else if (deadline.hasPassed()) {
+        throw new StatementException(
+            "The join needs the results of query %s, which has made no progress for %d s. Repair that query, or PAUSE it to join with the rows that it has written."
+                .formatted(run.query().id(), STALL_TIMEOUT.toSeconds()));
+      }
+      Thread.sleep(POLL_INTERVAL);
     }
   }
 
@@ -198,7 +219,11 @@ final class QueryGraph implements TableWriters {
     Map<QueryRun, Object> marks = Map.copyOf(behind);
     Deadline deadline = new Deadline(STATEMENT_TIMEOUT, false);
     List<String> late = new ArrayList<>();
-    for (QueryRun run : upstream(topic, marks::containsKey)) {
+    for (QueryRun run :
+        upstream(topic, each -> marks.containsKey(each) && !each.query().rebuilds())) {
+      while (run.isAboutToStart() && runs.contains(run) && !deadline.hasPassed()) {
+        Thread.sleep(POLL_INTERVAL);
+      }
       if (!catchUp(run, deadline)) {
         late.add(run.query().id());
       } else {
@@ -206,6 +231,40 @@ final class QueryGraph implements TableWriters {
       }
     }
     return late;
+  }
+
+  /** Returns whether a query has committed the results of its current input within a time. */
+  boolean catchUp(StoredQuery query, Duration timeout) throws InterruptedException {
+    QueryRun run = find(query).orElse(null);
+    return run != null && catchUp(run, new Deadline(timeout, false));
+  }
+
+  /**
+   * Returns whether the event time of a query has passed its idle partitions within a time. Until
+   * then, it holds back rows of the input that it has already processed.
+   */
+  boolean awaitEventTime(StoredQuery query, Duration timeout) throws InterruptedException {
+    QueryRun run = find(query).orElse(null);
+    RunningJob job = run == null ? null : run.job().orElse(null);
+    if (run == null || job == null) {
+      return false;
+    }
+    JobReport first = job.report();
+    Deadline deadline = new Deadline(timeout, false);
+    for (JobReport report = first;
+        run.isComplete(report) && !job.end().isDone() && !deadline.hasPassed();
+        report = job.report()) {
+      if (report.clockRounds() == JobReport.NONE.clockRounds()
+          || report.clockRounds() - first.clockRounds() >= SourceClock.SETTLING_ROUNDS) {
+        return true;
+      }
+      Thread.sleep(POLL_INTERVAL);
+    }
+    return false;
+  }
+
+  private Optional<QueryRun> find(StoredQuery query) {
+    return runs.stream().filter(run -> run.query().uuid().equals(query.uuid())).findAny();
   }
 
   /** Returns whether the query has committed the results of its current input in time. */
@@ -247,13 +306,30 @@ final class QueryGraph implements TableWriters {
     }
     try {
       job.checkpoint().get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
-      if (QueryRun.isExactlyOnce(run.query()) && !awaitCommit(run.query(), job, deadline)) {
+      if (!awaitCheckpoint(run, job, inputEnds)
+          || (QueryRun.isExactlyOnce(run.query()) && !awaitCommit(run.query(), job, deadline))) {
         return false;
       }
     } catch (ExecutionException | TimeoutException _) {
       return false; // Flink declines a checkpoint until all tasks are running.
     }
     flushes.put(run, new Flush(inputEnds, System.nanoTime()));
+    return true;
+  }
+
+  /** The total of the processed records does not show whether each task has processed its own. */
+  private static boolean awaitCheckpoint(
+      QueryRun run, RunningJob job, Map<TopicPartition, Long> inputEnds)
+      throws InterruptedException {
+    Deadline deadline = new Deadline(REPORT_TIMEOUT, false);
+    for (JobReport report = job.report();
+        !run.isComplete(report) || JobReport.at(report.committed()).unfetched(inputEnds) > 0;
+        report = job.report()) {
+      if (deadline.hasPassed()) {
+        return false;
+      }
+      Thread.sleep(POLL_INTERVAL.dividedBy(4));
+    }
     return true;
   }
 
@@ -265,7 +341,7 @@ final class QueryGraph implements TableWriters {
     Cluster cluster = users.apply(query.owner()).cluster();
     Map<TopicPartition, Long> written =
         cluster.highWatermarks(
-            cluster.require(query.sink().topic(), AclOperation.WRITE).partitions());
+            cluster.require(query.writtenTopic(), AclOperation.WRITE).partitions());
     // Some of those records may belong to the next transaction already.
     job.checkpoint().get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
     while (!hasReached(cluster.endOffsets(written.keySet()), written)) {

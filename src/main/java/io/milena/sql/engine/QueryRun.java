@@ -5,9 +5,9 @@ import static java.util.Objects.requireNonNull;
 import io.milena.common.Backoff;
 import io.milena.common.Durations;
 import io.milena.sql.catalog.Metastore;
+import io.milena.sql.catalog.Rebuild;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.catalog.TopicCatalog;
-import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.flink.AbortedTransactionException;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.JobPlanner;
@@ -22,8 +22,8 @@ import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.kafka.Topic;
-import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlException;
+import io.milena.sql.plan.Placement;
 import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
@@ -35,14 +35,17 @@ import io.milena.sql.syntax.Parser;
 import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Catalog;
+import io.milena.sql.translate.ResultFormats;
 import io.milena.sql.translate.Translator;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -52,7 +55,6 @@ import java.util.stream.IntStream;
 import org.apache.flink.util.ExceptionUtils;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +70,9 @@ final class QueryRun {
   private static final Backoff BACKOFF = new Backoff(1_000, 31_000);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
+  /** A savepoint copies the whole state. */
+  private static final Duration SAVEPOINT_TIMEOUT = Duration.ofMinutes(10);
+
   /** The interval at which the owner, the permissions and the topics of a job are checked. */
   private static final Duration VERIFY_INTERVAL = Duration.ofSeconds(5);
 
@@ -79,7 +84,7 @@ final class QueryRun {
           "CheckpointCoordinator\\.restoreSavepoint|Could not restore \\w+ state backend");
 
   private final Checkpoints checkpoints;
-  private final EmbeddedFlink flink;
+  private final QueryHost host;
   private final TableCache tables;
   private final TableWriters writers;
   private final OpenTransactions transactions = new OpenTransactions();
@@ -100,7 +105,14 @@ final class QueryRun {
   /** The number of positions that the job reports once all of its sources have started. */
   private volatile int readerCount;
 
-  private RunDirectory directory;
+  /** The most partitions that one source had at the last verification. */
+  private int partitionsMax = 1;
+
+  /** The placement that the last job was planned for, and the one that its stages could use. */
+  private Placement granted = new Placement(false, 1);
+
+  private volatile Placement placement = granted;
+  private @Nullable RunDirectory directory;
   private @Nullable PromptCommits commits;
   private @Nullable JobContext context;
   private @Nullable QueryPositions published;
@@ -108,24 +120,19 @@ final class QueryRun {
   private @Nullable String reportedProblem;
   private int failures;
   private boolean acceptsDowntime;
+  private boolean isSuspended;
   private long retryNanos = System.nanoTime();
   private long startedNanos;
   private long verifiedNanos;
   private long measuredNanos;
   private long measuredRecords;
 
-  QueryRun(
-      StoredQuery query,
-      Checkpoints checkpoints,
-      EmbeddedFlink flink,
-      TableCache tables,
-      TableWriters writers) {
+  QueryRun(StoredQuery query, QueryHost host, TableCache tables, TableWriters writers) {
     this.query = query;
-    this.checkpoints = checkpoints;
-    this.flink = flink;
+    this.checkpoints = host.checkpoints(query);
+    this.host = host;
     this.tables = tables;
     this.writers = writers;
-    this.directory = checkpoints.nextRun();
     this.tally = new Tally(QueryTotals.read(checkpoints.totals()), JobReport.NONE);
   }
 
@@ -150,15 +157,18 @@ final class QueryRun {
       problem = rejected.getMessage();
     }
     throw new StatementException(
-        "This release cannot run query %s. %s TERMINATE the query and create it again."
-            .formatted(query.id(), problem));
+        "This release cannot run query %s. %s %s"
+            .formatted(query.id(), problem, QueryChecks.START_OVER));
   }
 
   private static Translation translateStatement(StoredQuery query, PlanVersion version) {
     Catalog catalog = TopicCatalog.of(query.definitions());
     return switch (Parser.parse(Script.Entry.of(query.statement()), query.types())) {
       case Statement.CreateAs create ->
-          Setting.applyCache(Translator.createAs(create, version, catalog), Setting.of(query));
+          Setting.applyCache(
+              ResultFormats.inherit(
+                  query.sink(), create, Translator.createAs(create, version, catalog)),
+              Setting.of(query));
       case Statement.InsertSelect insert -> Translator.insertInto(insert, version, catalog);
       default ->
           throw new StatementException(
@@ -188,33 +198,50 @@ final class QueryRun {
     return Optional.ofNullable(job).filter(running -> !running.end().isDone());
   }
 
+  /** Returns whether the query is between two jobs without having failed, as after a rebuild. */
+  boolean isAboutToStart() {
+    return job == null && failure == null && query.needsJob();
+  }
+
   /** Returns whether a report of the job covers all partitions of all its sources. */
   boolean isComplete(JobReport report) {
     return !report.positions().isEmpty() && report.positions().size() >= readerCount;
   }
 
-  /** Revokes the leases that a crash or a disk error has left. This must precede a restart. */
-  void fenceEarlierRuns() throws IOException {
-    for (RunDirectory leased : checkpoints.leasedRuns()) {
-      leased.revokeLease();
-    }
+  /** Returns where the job runs, if there is one. */
+  Optional<Placement> placement() {
+    return job().map(_ -> placement);
   }
 
   /** Plans the next run, which continues at the newest checkpoint. */
-  PlannedJob plan(User owner, Translation translation) {
+  PlannedJob plan(User owner, Translation translation) throws IOException {
     directory = checkpoints.nextRun();
+    Map<String, Integer> partitions = new HashMap<>();
+    for (Scan scan : translation.scans()) {
+      String topic = scan.definition().topic();
+      if (scan.kind() != Scan.Kind.LOOKUP) {
+        // In a dry run, an earlier statement has not created the topic.
+        partitions.put(topic, owner.cluster().find(topic).map(Topic::partitionCount).orElse(1));
+      }
+    }
+    granted = host.placement(query, partitions.values().stream().reduce(1, Math::max), 0);
     Tolerance tolerance =
         new Tolerance(
             Setting.toleratesErrors(query.properties()),
             acceptsDowntime,
-            Duration.ofMillis(checkpointAgeMs().orElse(0L)));
+            Duration.ofMillis(checkpoints.latestTimeMs().map(QueryRun::ageMs).orElse(0L)));
+    JobContext next =
+        new JobContext(query.id(), translation, owner.cluster(), tables, tolerance, writers);
     return JobPlanner.forTopic(
-        new JobContext(query.id(), translation, owner.cluster(), tables, tolerance, writers),
+        next,
         new Offsets(startOffsets(), Map.of()),
         new RunSettings(
             "Milena SQL " + query.id(),
+            query.writtenTopic(),
             directory,
-            checkpoints.latest().orElse(null),
+            granted.parallelism(),
+            partitions,
+            host.flink(granted.isOnCluster()).prepare(next),
             Collections.max(
                 List.of(duration(Setting.COMMIT_INTERVAL), PromptCommits.IDLE_INTERVAL)),
             isExactlyOnce(query)
@@ -224,7 +251,15 @@ final class QueryRun {
   }
 
   private Optional<Long> checkpointAgeMs() {
-    return checkpoints.latestTimeMs().map(time -> Math.max(0, System.currentTimeMillis() - time));
+    try {
+      return checkpoints.latestTimeMs().map(QueryRun::ageMs);
+    } catch (IOException _) {
+      return Optional.empty(); // The query reports the same problem as its failure.
+    }
+  }
+
+  private static long ageMs(long timeMs) {
+    return Math.max(0, System.currentTimeMillis() - timeMs);
   }
 
   /** Lets the next job continue without the records that were deleted, and starts it at once. */
@@ -255,9 +290,13 @@ final class QueryRun {
   /** Submits the job that was planned last, unless it would skip or repeat records unnoticed. */
   void start(User owner, PlannedJob planned) throws IOException {
     verify(owner);
-    directory.grantLease();
-    checkpoints.prune(directory);
-    RunningJob started = flink.submitPersistent(planned);
+    isSuspended = false;
+    RunDirectory run = requireNonNull(directory);
+    checkpoints.begin(run).ifPresent(planned::resumeFrom);
+    checkpoints.prune(run);
+    RunningJob started =
+        host.flink(granted.isOnCluster()).submitPersistent(planned, owner.tokens());
+    placement = new Placement(granted.isOnCluster(), planned.parallelism());
     job = started;
     context = planned.context();
     publishNanos = System.nanoTime();
@@ -277,26 +316,28 @@ final class QueryRun {
    * @throws StatementException otherwise, or if the cluster is unavailable
    */
   void verify(User owner) throws IOException {
-    owner.requireExistence();
-    if (!checkpoints.isAssignedTo(query)) {
-      throw new StatementException(
-          "The checkpoints in %s are missing, or belong to another definition of the query. TERMINATE the query and create it again."
-              .formatted(checkpoints.directory()));
+    IntSummaryStatistics partitions =
+        QueryChecks.verify(query, translate(query).scans(), owner, checkpoints);
+    partitionsMax = partitions.getMax();
+    readerCount = (int) partitions.getSum();
+  }
+
+  /**
+   * Stops a job whose successor would have more tasks, because there are more partitions or slots.
+   */
+  void stopIfOutgrown() {
+    try {
+      if (System.nanoTime() - startedNanos > STABLE_AFTER.toNanos()
+          && placement.equals(granted)
+          && granted.parallelism() < partitionsMax
+          && host.placement(query, partitionsMax, placement.parallelism()).parallelism()
+              > granted.parallelism()) {
+        LOG.info("Restarting query {} with more tasks", query.id());
+        stop();
+      }
+    } catch (StatementException _) {
+      // The job reports a cluster that is unavailable.
     }
-    Topic sink = owner.cluster().require(query.sink().topic(), AclOperation.WRITE);
-    // The query writes only the rows that change, so a new topic would lack the others.
-    if (query.sink().kind() == Definition.Kind.TABLE && !checkpoints.belongsToSink(sink.id())) {
-      throw new StatementException(
-          "Topic '%s' was deleted and created again, so it lacks the table's earlier rows. DROP the table and create it again."
-              .formatted(sink.name()));
-    }
-    int readers = 0;
-    for (Scan scan : translate(query).scans()) {
-      String name = scan.definition().topic();
-      Topic topic = owner.cluster().requireUnchanged(name, query.topicIds().getOrDefault(name, ""));
-      readers += scan.kind() == Scan.Kind.LOOKUP ? 0 : topic.partitionCount();
-    }
-    readerCount = readers;
   }
 
   /** Stores the positions of the running job for the retention of the nodes, if that is due. */
@@ -331,7 +372,6 @@ final class QueryRun {
   void check() throws IOException {
     RunningJob running = job;
     if (running != null && running.end().isDone()) {
-      onEnded(running);
       if (System.nanoTime() - startedNanos > STABLE_AFTER.toNanos()) {
         failures = 0;
       }
@@ -340,8 +380,12 @@ final class QueryRun {
               .end()
               .join()
               .orElseGet(() -> new StatementException("The job was canceled in Flink."));
-      if (AbortedTransactionException.isCauseOf(cause)) {
-        checkpoints.discardLatest();
+      boolean isAborted = AbortedTransactionException.isCauseOf(cause);
+      if (isAborted) {
+        checkpoints.discardLatest(requireNonNull(directory));
+      }
+      onEnded(running);
+      if (isAborted) {
         cause =
             new StatementException(
                 "A transaction expired or was aborted before it was committed. The query repeats it"
@@ -350,10 +394,11 @@ final class QueryRun {
       } else if (isRestoreFailure(cause)) {
         cause =
             new StatementException(
-                "Cannot restore the checkpoint %s: %s. Restore its files, or TERMINATE the query and create it again."
+                "Cannot restore the checkpoint %s: %s. Restore its files. %s"
                     .formatted(
                         checkpoints.latest().orElse(checkpoints.directory()),
-                        StatementException.describe(cause)),
+                        StatementException.describe(cause),
+                        QueryChecks.START_OVER),
                 cause);
       }
       onFailure(cause);
@@ -367,7 +412,7 @@ final class QueryRun {
       noteProblem(report);
       count(report);
       acceptsDowntime &= !isComplete(report);
-      checkpoints.prune(directory);
+      checkpoints.prune(requireNonNull(directory));
     }
   }
 
@@ -396,7 +441,7 @@ final class QueryRun {
       count(report);
     } finally {
       tally = new Tally(tally.totals(), JobReport.NONE);
-      directory.revokeLease();
+      requireNonNull(directory).revokeLease();
     }
   }
 
@@ -422,10 +467,18 @@ final class QueryRun {
     retryNanos = System.nanoTime() + Durations.toNanos(delayMs);
   }
 
-  /** Adopts a changed query. The job is stopped, so that it restarts with the change. */
+  boolean hasFailedWithin(Duration time) {
+    QueryStatus.Failure last = failure;
+    return last != null && System.currentTimeMillis() - last.timeMs() < time.toMillis();
+  }
+
+  /** Adopts a changed query. A job that the change affects is stopped, so that it restarts. */
   void update(StoredQuery changed) {
     if (!changed.equals(query)) {
-      stop();
+      if (!changed.withoutProgress().equals(query.withoutProgress())
+          || !changed.writtenTopic().equals(query.writtenTopic())) {
+        stop();
+      }
       query = changed;
       retryNanos = System.nanoTime();
     }
@@ -438,11 +491,17 @@ final class QueryRun {
       return;
     }
     if (commits != null) {
-      await(commits.stop(), "during a checkpoint");
+      await(commits.stop(), STOP_TIMEOUT, "during a checkpoint");
     }
-    await(running.suspend(directory.path()), "without a savepoint");
+    CompletableFuture<?> savepoint = running.suspend(requireNonNull(directory).path());
+    // Other queries wait meanwhile, so only a rebuild, which needs its savepoint, takes long.
+    await(
+        savepoint,
+        query.phase() == Rebuild.Phase.STOPPING ? SAVEPOINT_TIMEOUT : STOP_TIMEOUT,
+        "without a savepoint");
+    isSuspended = savepoint.state() == Future.State.SUCCESS;
     running.cancel();
-    await(running.end(), "before Flink has confirmed the end of its job");
+    await(running.end(), STOP_TIMEOUT, "before Flink has confirmed the end of its job");
     try {
       onEnded(running);
     } catch (IOException cause) {
@@ -450,9 +509,14 @@ final class QueryRun {
     }
   }
 
-  private void await(Future<?> step, String otherwise) {
+  /** Returns whether the last job has stopped with a savepoint, and has committed all its rows. */
+  boolean isSuspended() {
+    return isSuspended;
+  }
+
+  private void await(Future<?> step, Duration timeout, String otherwise) {
     try {
-      step.get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      step.get(timeout.toSeconds(), TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException failed) {
       LOG.info("Query {} stops {}: {}", query.id(), otherwise, StatementException.describe(failed));
     } catch (InterruptedException _) {
@@ -467,33 +531,16 @@ final class QueryRun {
     boolean isReading = current.filter(report -> !report.positions().isEmpty()).isPresent();
     QueryTotals totals = current.map(counted::with).orElse(counted).totals();
     JobReport read = current.filter(this::isComplete).orElse(JobReport.at(totals.positions()));
-    JobReport committed = JobReport.at(read.committed());
-    Long lag = null;
-    Long delayMs = null;
-    try {
-      if (!committed.positions().isEmpty()) {
-        // This fails quietly without a permission, whereas a request for offsets logs an error.
-        query.topicIds().keySet().forEach(topic -> cluster.require(topic, AclOperation.READ));
-        Map<TopicPartition, Long> written = cluster.highWatermarks(committed.partitions());
-        Map<TopicPartition, Long> ends = cluster.endOffsets(committed.partitions());
-        lag = Math.max(committed.unfetched(ends), committed.unfetched(written));
-        delayMs = delayMs(committed.behind(ends), cluster);
-        if (read.unfetched(ends) == 0) {
-          // Whatever their timestamps are, the records were read after the last checkpoint.
-          delayMs = Math.min(delayMs, checkpointAgeMs().orElse(delayMs));
-        }
-        delayMs = Math.max(delayMs, transactions.waitMs(ends, written, System.nanoTime()));
-      }
-    } catch (StatementException | KafkaException _) {
-      // The query reports the same problem as its failure.
-    }
+    Optional<Long> checkpointAgeMs = checkpointAgeMs();
+    QueryLag lag = QueryLag.of(query, read, checkpointAgeMs, transactions, cluster);
     return new QueryStatus(
         state(current.isPresent(), isReading),
-        lag,
-        delayMs,
+        lag.offsets(),
+        lag.delayMs(),
         current.isPresent() ? recordsPerSecond : 0,
         totals.withSkipped(current.map(JobReport::skippedInTables).orElse(0L)),
-        checkpointAgeMs().orElse(null),
+        checkpointAgeMs.orElse(null),
+        placement().orElse(null),
         failure);
   }
 
@@ -506,10 +553,5 @@ final class QueryRun {
       return QueryStatus.State.ERROR;
     }
     return hasJob ? QueryStatus.State.RUNNING : QueryStatus.State.STARTING;
-  }
-
-  private static long delayMs(Map<TopicPartition, Long> behind, Cluster cluster) {
-    long nowMs = System.currentTimeMillis();
-    return behind.isEmpty() ? 0 : Math.max(0, nowMs - cluster.nextTimestamp(behind).orElse(nowMs));
   }
 }

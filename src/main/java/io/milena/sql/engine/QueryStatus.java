@@ -2,6 +2,7 @@ package io.milena.sql.engine;
 
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.http.QueryHealth;
+import io.milena.sql.plan.Placement;
 import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.recovery.QueryTotals;
 import java.util.Locale;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param lag the number of offsets whose results are not committed, or null if that is unknown
  * @param delayMs the age of the oldest of those records, or null if that is unknown
  * @param checkpointAgeMs the age of the newest checkpoint, or null if there is none
+ * @param placement where its job runs, or null if it has none
  * @param failure the most recent failure since the server started, even if the query has recovered
  */
 record QueryStatus(
@@ -22,6 +24,7 @@ record QueryStatus(
     double recordsPerSecond,
     QueryTotals totals,
     @Nullable Long checkpointAgeMs,
+    @Nullable Placement placement,
     @Nullable Failure failure) {
 
   /** The states of a query. */
@@ -32,7 +35,7 @@ record QueryStatus(
     STARTING,
     /** The query has failed, and is restarted after a delay. */
     ERROR,
-    /** The query belongs to a server with another data directory. */
+    /** The query belongs to a server with other checkpoints. */
     ELSEWHERE
   }
 
@@ -40,7 +43,7 @@ record QueryStatus(
   record Failure(long timeMs, String message) {}
 
   static QueryStatus of(State state) {
-    return new QueryStatus(state, null, null, 0, QueryTotals.NONE, null, null);
+    return new QueryStatus(state, null, null, 0, QueryTotals.NONE, null, null, null);
   }
 
   /** Omits the failure, which can quote records. */

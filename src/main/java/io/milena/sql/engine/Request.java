@@ -25,6 +25,23 @@ record Request(Session session, String text, Metastore.Snapshot stored, TopicCat
         new TopicCatalog(session.cluster(), stored, session.user()::owns, session.user()::trusts));
   }
 
+  /** Returns the same statement with the current definitions. */
+  Request again(Metastore metastore) {
+    return new Request(session, text, session.stored(metastore));
+  }
+
+  /** Returns whether this is a statement of an applied script that has already been executed. */
+  boolean isApplied(String statement) {
+    return session.purpose() != Session.Purpose.EXECUTE && statement.equals(text);
+  }
+
+  /** Returns the queries of all users that write or rebuild a stream or table. */
+  List<StoredQuery> writers(Definition definition) {
+    return stored.queries().values().stream()
+        .filter(query -> query.sink().name().equals(definition.name()))
+        .toList();
+  }
+
   User user() {
     return session.user();
   }

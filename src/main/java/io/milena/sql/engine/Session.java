@@ -6,6 +6,7 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.syntax.Parser;
 import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,12 +23,16 @@ public final class Session {
   /** The ways to execute a script. */
   public enum Purpose {
     EXECUTE,
-    /** Creates what the script defines, and skips what the same statement has already created. */
+    /** Creates or replaces what the script defines, unless the same statement has created it. */
     APPLY,
     /** Validates what {@link #APPLY} would do, without changing anything. */
     DRY_RUN
   }
 
+  /** A node ends a request whose response has not begun after 70 seconds. */
+  private static final Duration WAIT_MAX = Duration.ofSeconds(30);
+
+  private final long deadlineNanos = System.nanoTime() + WAIT_MAX.toNanos();
   private final User user;
   private final Purpose purpose;
   private final Map<String, String> defaults;
@@ -35,6 +40,7 @@ public final class Session {
   private final Map<String, String> variables = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
   private final Set<String> applied = new HashSet<>();
   private Metastore.@Nullable Snapshot draft;
+  private boolean isDeferred;
 
   /**
    * Creates a session.
@@ -80,6 +86,20 @@ public final class Session {
   /** Returns whether the applied script contains a statement, with its variables substituted. */
   boolean applies(String statement) {
     return applied.contains(statement);
+  }
+
+  /** Returns the time until which the statements wait for their rebuilds. */
+  long deadlineNanos() {
+    return deadlineNanos;
+  }
+
+  /** Leaves the rest of an applied script to a later request. */
+  void deferRest() {
+    isDeferred = purpose == Purpose.APPLY;
+  }
+
+  boolean isDeferred() {
+    return isDeferred;
   }
 
   User user() {

@@ -3,6 +3,7 @@ package io.milena.sql.engine;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.model.Names;
+import io.milena.sql.plan.Placement;
 import io.milena.sql.plan.Translation;
 import java.util.Locale;
 import java.util.Map;
@@ -19,12 +20,19 @@ public enum Setting {
   /** The name and the values are those of Kafka Connect. */
   TOLERANCE("errors.tolerance", "none", "none|all"),
   TRANSACTION_TIMEOUT("transaction.timeout.ms", "900000", "[1-9]\\d{3,8}"),
+  /** Lets a table be rebuilt although its sources have lost records. */
+  PARTIAL_HISTORY("rebuild.allow.partial.history", "false", "true|false"),
   /** Any size above 0 enables the cache, which has a fixed number of rows. */
   CACHE_BYTES("cache.max.bytes.buffering", "0", "\\d{1,18}"),
   STATE_CACHE_BYTES("statestore.cache.max.bytes", "0", "\\d{1,18}"),
+  ENGINE(Placement.ENGINE, "auto", "auto|embedded|cluster"),
+  PARALLELISM(Placement.PARALLELISM, "auto", "auto|[1-9]\\d?|1[01]\\d|12[0-8]"),
   /** Scripts for ksqlDB set the remaining properties. */
   TABLE_SCANS("ksql.query.pull.table.scan.enabled", "true", "true"),
   SUPPRESSION("ksql.suppress.enabled", "true", "true");
+
+  /** The value that leaves a choice to the server. */
+  static final String AUTO = "auto";
 
   private final String key;
   private final String defaultValue;
@@ -76,9 +84,11 @@ public enum Setting {
               .formatted(
                   value,
                   key,
-                  pattern.contains("\\d")
-                      ? "a whole number such as " + defaultValue
-                      : pattern.replace("|", " or ")));
+                  this == PARALLELISM
+                      ? "auto or a number from 1 to " + Placement.PARALLELISM_MAX
+                      : pattern.contains("\\d")
+                          ? "a whole number such as " + defaultValue
+                          : pattern.replace("|", " or ")));
     }
     return lowerCase;
   }
@@ -90,6 +100,7 @@ public enum Setting {
   static Map<String, String> forNewQuery(Map<String, String> settings) {
     Map<String, String> fixed = new TreeMap<>(settings);
     Stream.of(GUARANTEE, COMMIT_INTERVAL).forEach(each -> fixed.put(each.key, each.in(settings)));
+    fixed.remove(PARTIAL_HISTORY.key); // An export must not accept the losses of later rebuilds.
     return fixed;
   }
 

@@ -1,8 +1,10 @@
 package io.milena.sql.engine;
 
 import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.Credentials;
 import io.milena.sql.kafka.StatementException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The identity with which statements are executed.
@@ -10,8 +12,10 @@ import java.util.function.BooleanSupplier;
  * @param name the name of a SCRAM user, or {@link #OPERATOR}
  * @param cluster the clients that have this user's permissions
  * @param exists checks whether the user still exists. It is cheap, because it caches its result
+ * @param tokens supplies a valid delegation token of the user, in a cluster with SASL
  */
-public record User(String name, Cluster cluster, BooleanSupplier exists) {
+public record User(
+    String name, Cluster cluster, BooleanSupplier exists, Supplier<Credentials.Token> tokens) {
 
   /**
    * The name of the user who has the server's token, and therefore the server's own permissions.

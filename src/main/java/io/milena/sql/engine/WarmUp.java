@@ -51,6 +51,7 @@ public final class WarmUp {
             List.of(),
             Map.of(),
             true,
+            false,
             output,
             null,
             null);

@@ -4,7 +4,8 @@ import io.milena.sql.kafka.StatementException;
 import io.milena.sql.recovery.CommitLog;
 import io.milena.sql.recovery.RunDirectory;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.lang.reflect.Field;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -39,10 +40,9 @@ import org.jspecify.annotations.Nullable;
  * until its timeout (FLINK-40626). This sink therefore aborts every transaction that is still open
  * after the committer, which Flink restores first, has committed those of the checkpoint.
  *
- * @param directory the path of the {@link RunDirectory}
  * @param idPrefix the prefix of the query's transactional IDs
  */
-record CheckedKafkaSink(String jobId, String directory, String idPrefix, QuietlyClosingSink sink)
+record CheckedKafkaSink(String jobId, RunDirectory run, String idPrefix, QuietlyClosingSink sink)
     implements TwoPhaseCommittingStatefulSink<RowData, KafkaWriterState, KafkaCommittable> {
 
   @Override
@@ -55,9 +55,27 @@ record CheckedKafkaSink(String jobId, String directory, String idPrefix, Quietly
   public PrecommittingStatefulSinkWriter<RowData, KafkaWriterState, KafkaCommittable> restoreWriter(
       WriterInitContext context, Collection<KafkaWriterState> state) throws IOException {
     // Without the lease, the open transactions could be those of a later run.
-    new RunDirectory(Path.of(directory)).requireLease();
+    run.requireLease();
     JobContext.of(jobId).cluster().abortTransactions(idPrefix);
-    return sink.restoreWriter(context, state);
+    QuietlyClosingSink.Writer writer = sink.restoreWriter(context, state);
+    closeAdmin(writer.writer());
+    return writer;
+  }
+
+  /**
+   * Flink's writer needs an admin client only while it starts, and never closes it. Its thread
+   * would outlive the job, and on a cluster keep the job's classes in memory.
+   */
+  private static void closeAdmin(Object writer) {
+    try {
+      Field field = writer.getClass().getDeclaredField("adminClient");
+      field.setAccessible(true);
+      if (field.get(writer) instanceof Admin admin) {
+        admin.close(Duration.ZERO);
+      }
+    } catch (ReflectiveOperationException changed) {
+      throw new LinkageError("The Kafka connector has changed", changed);
+    }
   }
 
   @Override
@@ -73,7 +91,7 @@ record CheckedKafkaSink(String jobId, String directory, String idPrefix, Quietly
   @Override
   public Committer<KafkaCommittable> createCommitter(CommitterInitContext context)
       throws IOException {
-    RunDirectory run = new RunDirectory(Path.of(directory));
+
     CommitLog log = new CommitLog(run);
     return new CheckedCommitter(
         sink.createCommitter(context), run, log, JobContext.of(jobId).cluster().admin());

@@ -224,7 +224,7 @@ record CurrentRowsSource(Scan scan, Rows rows, String jobId)
       if (writers == null || !writers.mustAwait(definition.topic())) {
         return;
       }
-      JobReport report = context.report();
+      JobReport report = context.localReport();
       if (report.hasFetchedBeyond(awaitedEnds)) {
         Map<TopicPartition, Long> ends = context.cluster().endOffsets(report.partitions());
         try {

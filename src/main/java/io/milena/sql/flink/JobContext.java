@@ -23,9 +23,12 @@ import io.milena.sql.plan.RowCounters;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.recovery.JobReport;
+import java.io.Serializable;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -40,13 +43,33 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The clients, tables and counters that the operators of a job share. Flink serializes operators,
- * so they find their context by its ID.
+ * so they find their context by its ID. Each process that runs tasks of the job has an instance,
+ * and so has the server. An instance learns the progress of the others through {@link #setPeers}.
  */
 public final class JobContext implements Rejections {
 
   private static final Map<String, JobContext> RUNNING = new ConcurrentHashMap<>();
 
-  private final String id = UUID.randomUUID().toString();
+  /**
+   * The arguments with which another process creates its instance.
+   *
+   * @param clients the bootstrap servers and the security settings of its clients
+   */
+  public record Spec(
+      String id,
+      String name,
+      Translation translation,
+      Tolerance tolerance,
+      Map<String, String> clients)
+      implements Serializable {
+    /** Omits the credentials. */
+    @Override
+    public String toString() {
+      return "Spec[" + name + "]";
+    }
+  }
+
+  private final String id;
   private final String name;
   private final Translation translation;
   private final Cluster cluster;
@@ -61,6 +84,8 @@ public final class JobContext implements Rejections {
   private final Set<Long> threadIds = ConcurrentHashMap.newKeySet();
   private final ResultBuffer results = new ResultBuffer();
   private final RowCounters counters = new RowCounters();
+  private volatile JobReport peers = JobReport.NONE;
+  private Map<String, String> clients = Map.of();
 
   /**
    * Creates the context of a job that has the permissions of {@code cluster}.
@@ -75,11 +100,21 @@ public final class JobContext implements Rejections {
       TableCache tables,
       Tolerance tolerance,
       @Nullable TableWriters writers) {
-    this.name = name;
-    this.translation = translation;
+    this(
+        new Spec(UUID.randomUUID().toString(), name, translation, tolerance, Map.of()),
+        cluster,
+        tables,
+        writers);
+  }
+
+  /** Creates the instance of another process. */
+  public JobContext(Spec spec, Cluster cluster, TableCache tables, @Nullable TableWriters writers) {
+    this.id = spec.id();
+    this.name = spec.name();
+    this.translation = spec.translation();
     this.cluster = cluster;
     this.tables = tables;
-    this.tolerance = tolerance;
+    this.tolerance = spec.tolerance();
     this.writers = writers;
     this.skipped = new SkippedRecords(cluster.deadLetters(), isPersistent(), "invalid");
     this.late = new SkippedRecords(cluster.deadLetters(), isPersistent(), "late");
@@ -99,10 +134,28 @@ public final class JobContext implements Rejections {
 
   /** Reverts {@link #register} when the job has ended or could not be submitted. */
   public void unregister() {
-    RUNNING.remove(id);
+    RUNNING.remove(id, this);
   }
 
-  String id() {
+  /** Gives the tasks other connection settings than the server has. This must precede planning. */
+  public void connectTasksWith(Map<String, String> settings) {
+    clients = settings;
+  }
+
+  /** Returns the settings of one of the server's clients, changed for the same client of a task. */
+  Properties forTasks(Properties client) {
+    if (!clients.isEmpty()) {
+      client.keySet().removeIf(key -> key.toString().matches("(sasl|ssl)\\..*"));
+      client.putAll(clients);
+    }
+    return client;
+  }
+
+  public Spec spec() {
+    return new Spec(id, name, translation, tolerance, clients);
+  }
+
+  public String id() {
     return id;
   }
 
@@ -166,7 +219,7 @@ public final class JobContext implements Rejections {
   void requireFit(String topic, @Nullable String outgrown) {
     if (outgrown != null && !makesErrorsNull() && translation.mode() != Mode.ONE_SHOT) {
       throw new StatementException(
-          "The schema of topic '%s' has changed, and a record no longer fits the query's columns (%s). Create the query again under a new name, and let its sinks write to empty targets. If the source is declared, declare it with the new types first."
+          "The schema of topic '%s' has changed, and a record no longer fits the query's columns (%s). Run the statement again with CREATE OR REPLACE. If the source is declared, declare it with the new types first."
               .formatted(topic, outgrown));
     }
   }
@@ -179,6 +232,11 @@ public final class JobContext implements Rejections {
   @Override
   public void onNullGroup() {
     counters.onSkipped();
+  }
+
+  @Override
+  public long lowestStreamTime() {
+    return Math.min(progress.lowestStreamTime(), peers.lowestStreamTime());
   }
 
   /** Returns a computed row as a JSON record of the query's sink, or else of its first source. */
@@ -199,7 +257,7 @@ public final class JobContext implements Rejections {
   }
 
   /** Notes that the sink has written a row. */
-  void onWrite() {
+  public void onWrite() {
     if (writes.availablePermits() == 0) {
       writes.release();
     }
@@ -235,7 +293,7 @@ public final class JobContext implements Rejections {
     return lease;
   }
 
-  @Nullable TableWriters writers() {
+  public @Nullable TableWriters writers() {
     return writers;
   }
 
@@ -245,6 +303,16 @@ public final class JobContext implements Rejections {
 
   /** Returns the progress of the tasks, and the records that they skipped. */
   public JobReport report() {
+    return localReport().plus(peers);
+  }
+
+  /** Sets the combined report of the tasks in other processes. */
+  public void setPeers(JobReport report) {
+    peers = report;
+  }
+
+  /** Like {@link #report}, for the tasks in this process. */
+  public JobReport localReport() {
     return progress.report(
         skipped.count() + counters.skipped(),
         skippedInTables.stream().mapToLong(SkippedRecords::count).sum(),
@@ -255,11 +323,15 @@ public final class JobContext implements Rejections {
   /** Returns the offsets below which no restart reads again, once all sources know them. */
   public Optional<QueryPositions> restartPositions() {
     Map<String, List<Long>> byTopic = new TreeMap<>();
+    JobReport report = report();
     for (Scan scan : translation.scans()) {
       if (scan.kind() == Scan.Kind.LOOKUP) {
         continue;
       }
-      Map<TopicPartition, Long> offsets = progress.checkpointed(scan.name()).oldest();
+      Map<TopicPartition, Long> offsets = new HashMap<>();
+      report.retained().stream()
+          .filter(position -> position.scan().equals(scan.name()))
+          .forEach(position -> offsets.put(position.topicPartition(), position.offset()));
       if (offsets.isEmpty()) {
         return Optional.empty();
       }

@@ -1,7 +1,5 @@
 package io.milena.sql.flink;
 
-import static java.util.Objects.requireNonNull;
-
 import io.milena.sql.bridge.FlinkRoutines;
 import io.milena.sql.bridge.OperatorWrapper;
 import io.milena.sql.kafka.StatementException;
@@ -11,9 +9,12 @@ import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.apache.flink.api.connector.sink2.Sink;
 import org.apache.flink.configuration.Configuration;
+import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.graph.StreamGraph;
 import org.apache.flink.table.api.EnvironmentSettings;
@@ -30,6 +31,9 @@ import org.apache.flink.table.data.RowData;
  */
 public final class JobPlanner {
 
+  /** The UID of the operator that writes the results. It has one task. */
+  public static final String WRITER_UID = "output";
+
   private static final String OUTPUT = "$output";
 
   private final Translation translation;
@@ -44,7 +48,7 @@ public final class JobPlanner {
     this.context = context;
     boolean isBatch = translation.mode() == Mode.ONE_SHOT;
     Map<String, String> settings = settings(isBatch);
-
+    settings.putAll(ErasingStateBackend.settings(translation));
     settings.putAll(overrides);
     Configuration configuration = Configuration.fromMap(settings);
     environment = new StreamExecutionEnvironment(configuration);
@@ -97,20 +101,21 @@ public final class JobPlanner {
   public static PlannedJob forClient(JobContext context, Offsets offsets) {
     return checked(() ->
         new JobPlanner(context, offsets, Map.of())
-            .plan(new ClientSink(context.id(), outputRows(context))));
+            .plan(
+                UnaryOperator.identity(),
+                new ClientSink(context.id(), outputRows(context)),
+                _ -> {}));
   }
 
   /** Plans a query that writes to the topic of its {@link Translation#sink}. */
   public static PlannedJob forTopic(JobContext context, Offsets offsets, RunSettings runSettings) {
-    Translation translation = context.translation();
+    TopicSink sink = new TopicSink(context, runSettings);
     return checked(() ->
         new JobPlanner(context, offsets, runSettings.settings())
             .plan(
-                TopicSink.of(
-                    requireNonNull(translation.sink()).definition(),
-                    translation.output().changeTime(),
-                    context,
-                    runSettings)));
+                sink::encode,
+                sink.create(),
+                graph -> Stages.parallelize(graph, context.translation(), runSettings)));
   }
 
   /** Returns Flink's execution plan for a query. */
@@ -129,13 +134,17 @@ public final class JobPlanner {
     return tables.sqlQuery(translation.sql());
   }
 
-  private PlannedJob plan(Sink<RowData> sink) {
+  private PlannedJob plan(
+      UnaryOperator<DataStream<RowData>> encoding,
+      Sink<RowData> sink,
+      Consumer<StreamGraph> scaling) {
     catalog.addSink(
         OUTPUT,
         outputRows(context).sinkSchema(),
-        new OutputSink(translation.output(), outputRows(context), sink));
+        new OutputSink(translation.output(), outputRows(context), encoding, sink));
     tables.createStatementSet().addInsert(Names.quote(OUTPUT), query()).attachAsDataStream();
     StreamGraph graph = environment.getStreamGraph();
+    scaling.accept(graph);
     if (translation.mode() != Mode.ONE_SHOT) {
       OperatorWrapper.install(graph);
     }

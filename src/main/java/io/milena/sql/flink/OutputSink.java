@@ -1,6 +1,7 @@
 package io.milena.sql.flink;
 
 import io.milena.sql.plan.Translation;
+import java.util.function.UnaryOperator;
 import org.apache.flink.api.connector.sink2.Sink;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.table.connector.ChangelogMode;
@@ -9,7 +10,11 @@ import org.apache.flink.table.connector.sink.DynamicTableSink;
 import org.apache.flink.table.data.RowData;
 
 /** Passes the rows of a query to a Flink sink, as inserts or as upserts and deletes. */
-record OutputSink(Translation.Output output, Rows columns, Sink<RowData> sink)
+record OutputSink(
+    Translation.Output output,
+    Rows columns,
+    UnaryOperator<DataStream<RowData>> encoding,
+    Sink<RowData> sink)
     implements DynamicTableSink {
 
   /** The planner rejects a query that updates rows if its output was declared not to. */
@@ -21,7 +26,8 @@ record OutputSink(Translation.Output output, Rows columns, Sink<RowData> sink)
   @Override
   public SinkRuntimeProvider getSinkRuntimeProvider(Context context) {
     return (DataStreamSinkProvider)
-        (_, rows) -> merged(rows).sinkTo(sink).name("output").uid("output");
+        (_, rows) ->
+            encoding.apply(merged(rows)).sinkTo(sink).name("output").uid(JobPlanner.WRITER_UID);
   }
 
   private DataStream<RowData> merged(DataStream<RowData> rows) {

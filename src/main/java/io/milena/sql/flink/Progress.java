@@ -5,12 +5,16 @@ import io.milena.sql.kafka.StatementException;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.recovery.CheckpointedOffsets;
 import io.milena.sql.recovery.JobReport;
+import io.milena.sql.state.Horizon;
 import io.milena.sql.state.SourceClock;
 import io.milena.sql.state.StreamTimes;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.clients.consumer.ConsumerInterceptor;
@@ -42,7 +46,11 @@ public final class Progress {
   private final Map<String, AtomicLong> closedTimes = new ConcurrentHashMap<>();
   private final Map<String, CheckpointedOffsets> checkpointed = new ConcurrentHashMap<>();
   private final Map<String, CheckpointedOffsets> committed = new ConcurrentHashMap<>();
+  private final List<AtomicLong> clockRounds = new CopyOnWriteArrayList<>();
   private final AtomicLong fetches = new AtomicLong();
+  private final AtomicLong lowestStreamTime = new AtomicLong(Long.MAX_VALUE);
+  private volatile long lowestOfPreviousPeriod = Long.MAX_VALUE;
+  private long periodStartNanos = System.nanoTime();
   private final AtomicLong fetched = new AtomicLong();
   private final LongAdder processed = new LongAdder();
   private final LongAdder deleted = new LongAdder();
@@ -66,7 +74,23 @@ public final class Progress {
         && offsets.values().stream().anyMatch(offset -> offset >= 0)) {
       checkTombstones(scan.definition().topic(), offsets);
     }
+    requireInLog(offsets);
     seek(scan.name(), offsets, tolerance.acceptsDowntime());
+  }
+
+  /** The consumer would start over at the log start offset, and the query would repeat its rows. */
+  private void requireInLog(Map<TopicPartition, Long> offsets) {
+    if (offsets.values().stream().anyMatch(offset -> offset > 0)) {
+      cluster
+          .highWatermarks(offsets.keySet())
+          .forEach((partition, end) -> {
+            if (offsets.getOrDefault(partition, 0L) > end) {
+              throw new StatementException(
+                  "The query has read partition %d of topic '%s' beyond its end, offset %d, so the partition has lost records. Rebuild its table with CREATE OR REPLACE, or else TERMINATE the query and create it again."
+                      .formatted(partition.partition(), partition.topic(), end));
+            }
+          });
+    }
   }
 
   /**
@@ -116,8 +140,8 @@ public final class Progress {
     } else {
       failure =
           description
-              + " Create the query again, or accept that with SET 'errors.tolerance' = 'all' and"
-              + " RESUME.";
+              + " Rebuild its table with CREATE OR REPLACE, or accept that with SET"
+              + " 'errors.tolerance' = 'all' and RESUME.";
       requireNoLoss();
     }
   }
@@ -171,6 +195,31 @@ public final class Progress {
         && lastEmitted.getOrDefault(reader, -1L) >= lastFetched.getOrDefault(reader, -1L);
   }
 
+  void onStreamTime(long time) {
+    if (time < lowestStreamTime.get()) {
+      lowestStreamTime.accumulateAndGet(time, Math::min);
+    }
+  }
+
+  /** Returns the lowest stream time of the rows in this period of the horizon and the previous. */
+  long lowestStreamTime() {
+    return Math.min(lowestStreamTime.get(), lowestOfPreviousPeriod);
+  }
+
+  private synchronized void endPeriodIfDue() {
+    if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - periodStartNanos) >= Horizon.PERIOD_MS) {
+      periodStartNanos = System.nanoTime();
+      lowestOfPreviousPeriod = lowestStreamTime.getAndSet(Long.MAX_VALUE);
+    }
+  }
+
+  /** Returns a new counter for the rounds of one task's clock. */
+  AtomicLong addClock() {
+    AtomicLong rounds = new AtomicLong();
+    clockRounds.add(rounds);
+    return rounds;
+  }
+
   void onEventTime(long timestamp) {
     eventTime.accumulateAndGet(timestamp, Math::max);
   }
@@ -200,7 +249,7 @@ public final class Progress {
     return committed.computeIfAbsent(scan, _ -> new CheckpointedOffsets());
   }
 
-  CheckpointedOffsets checkpointed(String scan) {
+  private CheckpointedOffsets checkpointed(String scan) {
     return checkpointed.computeIfAbsent(scan, _ -> new CheckpointedOffsets());
   }
 
@@ -208,9 +257,12 @@ public final class Progress {
     return streamTimes.computeIfAbsent(scan, _ -> new StreamTimes());
   }
 
-  /** Returns the event time up to which the watermarks of a scan have closed its windows. */
+  /**
+   * Returns the event time up to which the watermarks of the calling task have closed its windows.
+   */
   AtomicLong closedTime(String scan) {
-    return closedTimes.computeIfAbsent(scan, _ -> new AtomicLong(SourceClock.NONE));
+    return closedTimes.computeIfAbsent(
+        scan + " " + Thread.currentThread().threadId(), _ -> new AtomicLong(SourceClock.NONE));
   }
 
   /**
@@ -222,6 +274,12 @@ public final class Progress {
   }
 
   JobReport report(long invalid, long invalidInTables, long late, long errors) {
+    endPeriodIfDue();
+    List<JobReport.Position> retained = new ArrayList<>();
+    checkpointed.forEach((scan, offsets) ->
+        offsets
+            .oldest()
+            .forEach((partition, offset) -> retained.add(new Reader(scan, partition).at(offset))));
     // The positions are read first, so that the count includes all records before them.
     List<JobReport.Position> current =
         positions.entrySet().stream().map(each -> each.getKey().at(each.getValue())).toList();
@@ -230,6 +288,7 @@ public final class Progress {
         firstPositions.entrySet().stream()
             .map(first -> committedPosition(first.getKey(), first.getValue()))
             .toList(),
+        retained,
         fetched.get(),
         processed.sum(),
         invalid + deleted.sum(),
@@ -237,6 +296,8 @@ public final class Progress {
         late,
         errors,
         eventTime.get(),
+        lowestStreamTime(),
+        clockRounds.stream().mapToLong(AtomicLong::get).min().orElse(JobReport.NONE.clockRounds()),
         problem);
   }
 

@@ -1,5 +1,6 @@
 package io.milena.sql.flink;
 
+import io.milena.sql.recovery.RunDirectory;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.apache.flink.streaming.api.connector.sink2.SupportsPostCommitTopology
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.table.data.RowData;
 import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Flink's Kafka sink, except that its writers log a failure to close instead of throwing it.
@@ -25,8 +27,10 @@ import org.apache.kafka.common.utils.Utils;
  * while it closes. A writer does so after its producer has failed, for example because its token
  * has expired. No row is lost, because the rows of a checkpoint were flushed before it completed,
  * and the next run aborts a transaction that is left open.
+ *
+ * @param run the run whose lease each checkpoint needs, or null if its commits check that
  */
-record QuietlyClosingSink(KafkaSink<RowData> sink)
+record QuietlyClosingSink(KafkaSink<RowData> sink, @Nullable RunDirectory run)
     implements TwoPhaseCommittingStatefulSink<RowData, KafkaWriterState, KafkaCommittable>,
         SupportsPostCommitTopology<KafkaCommittable> {
 
@@ -39,7 +43,7 @@ record QuietlyClosingSink(KafkaSink<RowData> sink)
   public Writer restoreWriter(WriterInitContext context, Collection<KafkaWriterState> state)
       throws IOException {
     TwoPhaseCommittingStatefulSink<RowData, KafkaWriterState, KafkaCommittable> writers = sink;
-    return new Writer(writers.restoreWriter(context, state));
+    return new Writer(writers.restoreWriter(context, state), run);
   }
 
   @Override
@@ -62,7 +66,9 @@ record QuietlyClosingSink(KafkaSink<RowData> sink)
     sink.addPostCommitTopology(committables);
   }
 
-  record Writer(PrecommittingStatefulSinkWriter<RowData, KafkaWriterState, KafkaCommittable> writer)
+  record Writer(
+      PrecommittingStatefulSinkWriter<RowData, KafkaWriterState, KafkaCommittable> writer,
+      @Nullable RunDirectory run)
       implements PrecommittingStatefulSinkWriter<RowData, KafkaWriterState, KafkaCommittable> {
 
     @Override
@@ -73,6 +79,9 @@ record QuietlyClosingSink(KafkaSink<RowData> sink)
 
     @Override
     public void flush(boolean endOfInput) throws IOException, InterruptedException {
+      if (run != null) {
+        run.requireLease();
+      }
       writer.flush(endOfInput);
     }
 

@@ -1,8 +1,6 @@
 package io.milena.sql.flink;
 
-import io.milena.sql.recovery.Checkpoints;
 import io.milena.sql.recovery.RunDirectory;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -12,14 +10,20 @@ import org.jspecify.annotations.Nullable;
  * The checkpoints and the delivery guarantee of a persistent query.
  *
  * @param name the name under which Flink lists the job
+ * @param topic receives the records of the sink. It is another topic during a rebuild
  * @param run the directory for the checkpoints of this run
- * @param restoreFrom the checkpoint or savepoint to begin with, or null for the first run
+ * @param parallelism the most tasks that a stage may have
+ * @param partitions the number of partitions of each source, by topic
+ * @param ofCluster the settings for Flink that depend on where the job runs
  * @param transactions the settings for exactly-once delivery, or null for at-least-once delivery
  */
 public record RunSettings(
     String name,
+    String topic,
     RunDirectory run,
-    @Nullable Path restoreFrom,
+    int parallelism,
+    Map<String, Integer> partitions,
+    Map<String, String> ofCluster,
     Duration interval,
     @Nullable Transactions transactions) {
 
@@ -30,16 +34,14 @@ public record RunSettings(
     Map<String, String> settings = new HashMap<>();
     settings.put("pipeline.name", name);
     settings.put("execution.checkpointing.interval", interval.toMillis() + " ms");
-    settings.put("execution.checkpointing.dir", run.path().toUri().toString());
+    settings.put("execution.checkpointing.dir", run.path().url());
     settings.put("execution.checkpointing.storage", "filesystem");
     settings.put("execution.checkpointing.create-subdir", "false");
     settings.put("execution.checkpointing.incremental", "true");
-    settings.put("execution.checkpointing.num-retained", Integer.toString(Checkpoints.RETAINED));
+
     settings.put(
         "execution.checkpointing.externalized-checkpoint-retention", "RETAIN_ON_CANCELLATION");
-    if (restoreFrom != null) {
-      settings.put("execution.state-recovery.path", restoreFrom.toUri().toString());
-    }
+    settings.putAll(ofCluster);
     return settings;
   }
 }

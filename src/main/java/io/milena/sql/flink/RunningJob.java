@@ -1,11 +1,11 @@
 package io.milena.sql.flink;
 
 import io.milena.sql.recovery.JobReport;
-import java.nio.file.Path;
+import io.milena.sql.recovery.Location;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** A job that was submitted to Flink. It is not restarted if it fails. */
+/** A job that was submitted to Flink. The server starts another one after it has failed. */
 public interface RunningJob {
 
   /** Returns a future that completes when the job ends, with the cause if it has failed. */
@@ -21,5 +21,5 @@ public interface RunningJob {
   CompletableFuture<?> checkpoint();
 
   /** Stops the job with a savepoint, so that it repeats no record when it resumes. */
-  CompletableFuture<?> suspend(Path directory);
+  CompletableFuture<?> suspend(Location directory);
 }

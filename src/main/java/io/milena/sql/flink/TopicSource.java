@@ -70,6 +70,10 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
     return scan.kind() == Scan.Kind.CHANGELOG && scan.definition().hasNullableKey();
   }
 
+  static String uid(Scan scan) {
+    return scan.name() + " " + scan.definition().topic();
+  }
+
   /** Returns the schema of any kind of scan. */
   static Schema schema(Scan scan, FlinkValues flink) {
     List<Column> columns = scan.definition().scannedColumns();
@@ -138,7 +142,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
         // The UID lets a query that replaces this one find the offsets in its savepoint.
         return environment
             .fromSource(source(type), timestamps, scan.definition().topic())
-            .uid(scan.name() + " " + scan.definition().topic());
+            .uid(uid(scan));
       }
 
       @Override
@@ -151,7 +155,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
   private Source<RowData, ?, ?> source(TypeInformation<RowData> type) {
     KafkaSourceBuilder<RowData> source =
         KafkaSource.<RowData>builder()
-            .setProperties(job.cluster().consumerProperties(job.name()))
+            .setProperties(job.forTasks(job.cluster().consumerProperties(job.name())))
             .setProperty(
                 ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, Progress.Interceptor.class.getName())
             .setProperty(Progress.Interceptor.JOB, job.id())
@@ -316,6 +320,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
 
     private long advanceStreamTime(ConsumerRecord<byte[], byte[]> record, long time) {
       long streamTime = requireNonNull(streamTimes).advance(record.partition(), time);
+      requireNonNull(job).progress().onStreamTime(streamTime);
       long now = Math.max(streamTime, requireNonNull(closedTime).get());
       if (time < now && scan.lateness().stream().anyMatch(rule -> rule.isLate(time, now))) {
         requireNonNull(job)

@@ -51,6 +51,7 @@ final class Watermarks {
   private final String scan;
   private final Settings settings;
   private final AtomicLong emittedTime;
+  private final AtomicLong rounds;
   private final SourceClock clock = new SourceClock();
   private final Map<String, Integer> partitionsBySplit = new HashMap<>();
   private CompletableFuture<@Nullable Probe> probe;
@@ -60,6 +61,7 @@ final class Watermarks {
     this.scan = scan;
     this.settings = settings;
     this.emittedTime = job.progress().closedTime(scan);
+    this.rounds = job.progress().addClock();
     this.probe = CompletableFuture.supplyAsync(this::probe, NEXT_ROUND);
   }
 
@@ -101,6 +103,7 @@ final class Watermarks {
       if (result != null) {
         endRound(result);
         emit(output);
+        rounds.incrementAndGet();
       }
       probe = CompletableFuture.supplyAsync(this::probe, NEXT_ROUND);
     }

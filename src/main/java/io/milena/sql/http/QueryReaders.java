@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.milena.broker.monitor.Reader;
 import io.milena.broker.retention.ReaderSource;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
@@ -23,6 +24,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.Utils;
@@ -61,7 +64,7 @@ public record QueryReaders(ReplicaDirectory replicas) implements ReaderSource {
   public List<Reader> readers(Query query) throws IOException {
     List<Reader> readers = new ArrayList<>();
     query.partitions().stream()
-        .filter(partition -> partition.topic().endsWith(DEAD_LETTERS_SUFFIX))
+        .filter(partition -> holdsOnlyCopies(partition.topic(), query.image()))
         .forEach(partition -> readers.add(Reader.ofDeadLetters(partition)));
     Map<String, List<TopicPartition>> byTopic =
         query.partitions().stream().collect(Collectors.groupingBy(TopicPartition::topic));
@@ -88,6 +91,22 @@ public record QueryReaders(ReplicaDirectory replicas) implements ReaderSource {
       });
     }
     return readers;
+  }
+
+  /**
+   * Returns whether a topic has dead letters that may be the only copies of their records. A
+   * compacted topic keeps a record until its key is updated or deleted, and a copy that never
+   * expired would outlast that deletion.
+   */
+  private static boolean holdsOnlyCopies(String topic, MetadataImage image) {
+    if (!topic.endsWith(DEAD_LETTERS_SUFFIX)) {
+      return false;
+    }
+    String source = topic.substring(0, topic.length() - DEAD_LETTERS_SUFFIX.length());
+    return !image
+        .overrides(new ConfigResource(ConfigResource.Type.TOPIC, source))
+        .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
+        .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
   }
 
   private static Map<String, Entry> read(ReplicaView view, Query query, Set<String> topics)

@@ -91,8 +91,7 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                 "has the rules of an earlier release",
                 "It truncates times to milliseconds, makes failed expressions NULL, keeps 1,000"
                     + " values of a collection, and by default can repeat rows after a crash.",
-                "Create the query again under a new name, move its readers to that result, and"
-                    + " `TERMINATE` the old one."));
+                "Run its statement again with `CREATE OR REPLACE`."));
       }
       if (query.lastLossMs() > 0) {
         findings.add(
@@ -110,8 +109,8 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                         Instant.ofEpochMilli(query.lastLossMs())),
                 "The topics whose names end with `-sql-dead-letters` have the records, with the"
                     + " reasons in their headers. Correct them and produce them again. If a column"
-                    + " of the source has a new type, create the query under a new name, with empty"
-                    + " targets."));
+                    + " of the source has a new type, run the query's statement again with `CREATE"
+                    + " OR REPLACE`."));
       }
     }
     return findings;

@@ -183,6 +183,10 @@ public final class Cluster implements AutoCloseable {
         .filter(node -> !node.isEmpty());
   }
 
+  public String id() {
+    return StatementException.await(admin.describeCluster().clusterId(), "describe the cluster");
+  }
+
   public Admin admin() {
     return admin;
   }
@@ -289,7 +293,7 @@ public final class Cluster implements AutoCloseable {
     Topic topic = require(name, AclOperation.READ);
     if (!topic.id().toString().equals(id)) {
       throw new StatementException(
-          "Topic '%s' was deleted and created again, so the query's offsets are invalid. Stop the query and create it again."
+          "Topic '%s' was deleted and created again, so the query's offsets are invalid. Run the query again, or rebuild its table with CREATE OR REPLACE."
               .formatted(name));
     }
     return topic;

@@ -6,6 +6,7 @@ import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.SaslConfig;
 import io.milena.network.transport.TlsContext;
+import java.io.Serializable;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -18,7 +19,7 @@ import org.apache.kafka.common.security.scram.ScramLoginModule;
 public final class Credentials {
 
   /** The ID and the secret of a delegation token. */
-  public record Token(String id, String hmac) {
+  public record Token(String id, String hmac) implements Serializable {
 
     /** Omits the secret. */
     @Override

@@ -8,13 +8,11 @@ import io.milena.sql.format.OutgrownKeyException;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
-import io.milena.sql.state.TableHistory;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,8 +37,6 @@ public final class MaterializedTable implements AutoCloseable {
   private static final int COLUMN_OVERHEAD_BYTES = 24;
   private static final int HEAP_BYTES_PER_RECORD_BYTE = 2;
 
-  private static final long HISTORY_BYTES_MAX = 64 << 20;
-
   private record Row(List<@Nullable Object> values, long bytes) {}
 
   /** The rows by the values of some columns, and then by their key. */
@@ -64,13 +60,14 @@ public final class MaterializedTable implements AutoCloseable {
   }
 
   private final Cluster cluster;
+  private final Definition definition;
   private final String topic;
   private final RowCodec codec;
   private final int[] keyColumns;
   private final SkippedRecords skipped;
   private final LongConsumer memory;
   private final KafkaConsumer<byte[], byte[]> consumer;
-  private final LogGaps gaps;
+  private LogGaps gaps;
   private final Map<List<?>, Row> rows = new LinkedHashMap<>();
   private final List<Index> indexes = new ArrayList<>();
 
@@ -87,8 +84,7 @@ public final class MaterializedTable implements AutoCloseable {
   private final Map<TopicPartition, Long> reported = new HashMap<>();
 
   private final int rowtimeColumn;
-  private @Nullable TableHistory history;
-  private long historyBytes;
+  private @Nullable RowHistory history;
   private long defects;
   private @Nullable String outgrownKey;
   private long bytes;
@@ -102,6 +98,7 @@ public final class MaterializedTable implements AutoCloseable {
   public MaterializedTable(
       Cluster cluster, Definition definition, Topic topic, LongConsumer memory) {
     this.cluster = cluster;
+    this.definition = definition;
     this.topic = topic.name();
     this.codec = new RowCodec(definition, new CachedSchemas(cluster.schemas()));
     this.keyColumns = RowCodec.identityIndexes(definition);
@@ -114,6 +111,9 @@ public final class MaterializedTable implements AutoCloseable {
 
   /** Applies at least the records that were committed before this call. */
   public synchronized void refresh() {
+    if (history != null && history.isOutdated()) {
+      startOver();
+    }
     int count = consumer.partitionsFor(topic).size();
     if (count > consumer.assignment().size()) {
       consumer.assign(
@@ -127,18 +127,39 @@ public final class MaterializedTable implements AutoCloseable {
       applied.forEach(consumer::seek);
       throw failure;
     }
+    if (history != null) {
+      history.onEndOfTopic();
+    }
   }
 
   /** Reads the topic again unless the table already has a history, and keeps one from now on. */
   public synchronized void keepHistory() {
     if (history == null) {
-      history = new TableHistory(HISTORY_BYTES_MAX);
-      List.copyOf(rows.keySet()).forEach(key -> replace(key, null));
-      reported.putAll(applied);
-      applied.clear();
-      consumer.seekToBeginning(consumer.assignment());
+      startOver();
       refresh();
     }
+  }
+
+  private void startOver() {
+    RowHistory empty = new RowHistory(definition, record -> values(codec.decode(record)));
+    closeHistory();
+    history = empty;
+    gaps = new LogGaps(cluster);
+    List.copyOf(rows.keySet()).forEach(key -> replace(key, null));
+    applied.forEach((partition, offset) -> reported.merge(partition, offset, Math::max));
+    applied.clear();
+    incomplete.clear();
+    pastCompaction.clear();
+    consumer.seekToBeginning(consumer.assignment());
+  }
+
+  private static List<@Nullable Object> values(RowCodec.Decoded decoded) {
+    if (decoded.defect() == null) {
+      return decoded.row();
+    }
+    List<@Nullable Object> values = new ArrayList<>(decoded.row());
+    values.add(decoded.defect());
+    return values;
   }
 
   private void apply(ConsumerRecord<byte[], byte[]> record) {
@@ -159,15 +180,16 @@ public final class MaterializedTable implements AutoCloseable {
               + (long) HEAP_BYTES_PER_RECORD_BYTE
                   * (record.serializedKeySize() + record.serializedValueSize());
       if (history != null) {
-        remember(history, key, (Long) requireNonNull(decoded.row().get(rowtimeColumn)), partition);
+        boolean isNew = !rows.containsKey(key);
+        history.add(record, decoded, time(decoded.row()), isNew && incomplete.contains(partition));
+        if (!isNew) {
+          onReplacement(partition);
+        }
       }
-      List<@Nullable Object> values = decoded.row();
       if (decoded.defect() != null) {
-        values = new ArrayList<>(values);
-        values.add(decoded.defect());
         defects++;
       }
-      replace(key, decoded.isTombstone() ? null : new Row(values, size));
+      replace(key, decoded.isTombstone() ? null : new Row(values(decoded), size));
     } catch (InvalidPayloadException | OutgrownKeyException invalid) {
       if (invalid instanceof OutgrownKeyException) {
         outgrownKey = invalid.getMessage();
@@ -179,19 +201,8 @@ public final class MaterializedTable implements AutoCloseable {
     applied.put(partition, record.offset() + 1);
   }
 
-  private void remember(TableHistory history, List<?> key, long time, TopicPartition partition) {
-    Row old = rows.get(key);
-    history.onRecord(time);
-    if (old != null) {
-      history.add(key, time, old.values(), old.bytes());
-      onReplacement(partition);
-    } else if (!incomplete.contains(partition)) {
-      history.add(key, time, null, 0);
-    }
-    long growth = history.bytes() - historyBytes;
-    memory.accept(growth);
-    bytes += growth;
-    historyBytes += growth;
+  private long time(List<?> row) {
+    return (Long) requireNonNull(row.get(rowtimeColumn));
   }
 
   /**
@@ -251,40 +262,20 @@ public final class MaterializedTable implements AutoCloseable {
     return found.map(Row::values).toList();
   }
 
-  /**
-   * Like {@link #lookUp(int[], List)}, but as of an event time if the table keeps its history.
-   *
-   * @throws InvalidPayloadException if the history no longer has a row that may match
-   */
+  /** Like {@link #lookUp(int[], List)}, but as of an event time if the table keeps its history. */
   public synchronized List<List<@Nullable Object>> lookUp(
       int[] columns, List<?> values, long time) {
-    if (history == null) {
-      return lookUp(columns, values);
+    if (history != null && !history.isLoaded()) {
+      refresh(); // That of another query has failed.
     }
-    Set<List<?>> keys = new LinkedHashSet<>();
-    if (Arrays.equals(columns, keyColumns)) {
-      keys.add(values);
-    } else {
-      keys.addAll(index(columns).entries().getOrDefault(values, Map.of()).keySet());
-      keys.addAll(history.keysWith(Arrays.stream(columns).boxed().toList(), values));
-    }
-    List<List<@Nullable Object>> found = new ArrayList<>();
-    for (List<?> key : keys) {
-      Row current = rows.get(key);
-      List<@Nullable Object> row =
-          history.rowAt(key, time, current == null ? null : current.values());
-      if (row != null
-          && (Long) requireNonNull(row.get(rowtimeColumn)) > time
-          && history.hasForgotten(time)) {
-        throw new InvalidPayloadException(
-            "the rows that topic '%s' had at the record's time are no longer among its last %d MB of changes"
-                .formatted(topic, HISTORY_BYTES_MAX >> 20));
-      }
-      if (row != null && RowCodec.select(row, columns).equals(values)) {
-        found.add(row);
-      }
-    }
-    return found;
+    List<List<@Nullable Object>> current = lookUp(columns, values);
+    return history == null
+            || history.isCurrent(time)
+            || (Arrays.equals(columns, keyColumns)
+                && !current.isEmpty()
+                && time(current.getFirst()) <= time)
+        ? current
+        : history.lookUp(columns, values, time);
   }
 
   private Index index(int[] columns) {
@@ -307,8 +298,16 @@ public final class MaterializedTable implements AutoCloseable {
   @Override
   public synchronized void close() {
     Cluster.close(consumer);
-    gaps.close();
+    closeHistory();
     memory.accept(-bytes);
     bytes = 0;
+  }
+
+  private void closeHistory() {
+    gaps.close();
+    if (history != null) {
+      history.close();
+      history = null;
+    }
   }
 }

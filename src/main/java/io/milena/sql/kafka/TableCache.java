@@ -98,7 +98,7 @@ public final class TableCache {
       evict(Duration.ZERO);
       if (bytes.get() + growth > bytesMax) {
         throw new StatementException(
-            "Table %s does not fit in the %d MB that the server has for tables. Restart the server with a larger heap, such as MILENA_SQL_OPTS=-Xmx4g."
+            "Table %s does not fit in the %d MB that the server has for tables. Restart the server with a larger heap, such as MILENA_SQL_OPTS=-Xmx4g, or on a Flink cluster its task managers."
                 .formatted(definition.name(), bytesMax >> 20));
       }
     }
@@ -108,6 +108,12 @@ public final class TableCache {
   /** Frees the copies of a dropped table, or else lets the queries that still use them do so. */
   public synchronized void evict(Definition dropped) {
     entries.forEach((key, entry) -> entry.isDropped |= key.definition().equals(dropped));
+    evict(IDLE_MAX);
+  }
+
+  /** Frees all tables, each after its last use. */
+  public synchronized void close() {
+    entries.values().forEach(entry -> entry.isDropped = true);
     evict(IDLE_MAX);
   }
 

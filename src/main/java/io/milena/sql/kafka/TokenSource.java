@@ -32,7 +32,7 @@ public final class TokenSource {
    * Requests the first token.
    *
    * @param admin a client with the server's own credentials
-   * @param user the owner of the tokens
+   * @param user the owner of the tokens, or an empty string for the server itself
    * @throws StatementException if the server may not create tokens for the user
    */
   public TokenSource(Admin admin, String user) {
@@ -43,6 +43,11 @@ public final class TokenSource {
   }
 
   private DelegationToken request() {
+    if (user.isEmpty()) {
+      return StatementException.await(
+          admin.createDelegationToken().delegationToken(),
+          "create the delegation token with which a job on a Flink cluster authenticates");
+    }
     CreateDelegationTokenOptions options =
         new CreateDelegationTokenOptions()
             .owner(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user));

@@ -2,6 +2,7 @@ package io.milena.sql.plan;
 
 import io.milena.sql.expression.ErrorListener;
 import io.milena.sql.expression.Slot;
+import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,8 @@ public record DirectQuery(
     List<Slot> slots,
     @Nullable List<Object> key,
     Routine.@Nullable Scalar filter,
-    List<Routine.Scalar> columns) {
+    List<Routine.Scalar> columns)
+    implements Serializable {
 
   /**
    * Returns the result for a row of the table, or null if the row does not match. An invalid value

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param scans the tables that the SQL reads. The first is the leftmost source.
  * @param routines the functions that the SQL calls, by name
  * @param stateful whether the job keeps state besides its offsets
+ * @param isShuffledByKey whether all results with the same key have had the same key in the last
+ *     shuffle
  * @param direct a way to run a one-shot query on a table without Flink, if there is one
  */
 public record Translation(
@@ -25,9 +27,11 @@ public record Translation(
     List<Scan> scans,
     Map<String, Routine> routines,
     boolean stateful,
+    boolean isShuffledByKey,
     Output output,
     @Nullable Sink sink,
-    @Nullable DirectQuery direct) {
+    @Nullable DirectQuery direct)
+    implements Serializable {
 
   /**
    * The rows that the SQL returns.
@@ -49,7 +53,8 @@ public record Translation(
       List<Integer> key,
       @Nullable Long limit,
       Buffering buffering,
-      ChangeTime changeTime) {}
+      ChangeTime changeTime)
+      implements Serializable {}
 
   /**
    * The changes of an updating query that are held back, and the period after which they are
@@ -87,7 +92,14 @@ public record Translation(
             output.limit,
             cache,
             output.changeTime);
-    return new Translation(mode, version, sql, scans, routines, stateful, cached, sink, direct);
+    return new Translation(
+        mode, version, sql, scans, routines, stateful, isShuffledByKey, cached, sink, direct);
+  }
+
+  /** Returns this query with a sink that has the same columns. */
+  public Translation withSink(Sink other) {
+    return new Translation(
+        mode, version, sql, scans, routines, stateful, isShuffledByKey, output, other, direct);
   }
 
   /**
@@ -98,5 +110,6 @@ public record Translation(
       Definition definition,
       @Nullable Integer partitions,
       @Nullable Short replicas,
-      @Nullable Long retentionMs) {}
+      @Nullable Long retentionMs)
+      implements Serializable {}
 }

@@ -20,9 +20,9 @@ public final class CheckpointedOffsets {
   private final NavigableMap<Long, Map<TopicPartition, Long>> snapshots = new TreeMap<>();
   private final NavigableSet<Long> completed = new TreeSet<>();
 
-  /** Records the next offsets that a checkpoint contains. */
+  /** Records the next offsets that a checkpoint contains for the partitions of one task. */
   public synchronized void onSnapshot(long checkpointId, Map<TopicPartition, Long> offsets) {
-    snapshots.put(checkpointId, new HashMap<>(offsets));
+    snapshots.computeIfAbsent(checkpointId, _ -> new HashMap<>()).putAll(offsets);
     snapshots.keySet().removeIf(id -> id < checkpointId - PENDING_MAX && !completed.contains(id));
   }
 

@@ -1,29 +1,43 @@
 package io.milena.sql.recovery;
 
-import io.milena.common.files.AtomicFileWriter;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.UUID;
 
 /**
- * The transactions that the sink task of a query has committed most recently, in any run. Only that
- * task uses the file.
+ * The transactions that the sink task of a query has committed most recently, in any run. Each task
+ * writes a file of its own, so that one which is fenced cannot overwrite those of its successor.
  */
 public final class CommitLog {
 
   /** The retained checkpoints refer to far fewer transactions than this. */
-  private static final int ENTRIES_MAX = 32;
+  private static final int ENTRIES_MAX = 64;
 
-  private final Path file;
-  private final List<String> entries = new ArrayList<>();
+  private static final String PREFIX = "commits-";
 
-  /** Reads the log of a sink task, which is empty before its first commit. */
+  private final Location file;
+  private final List<Location> inherited = new ArrayList<>();
+  private final SequencedSet<String> entries = new LinkedHashSet<>();
+
+  /** Reads the logs of the earlier tasks. */
   public CommitLog(RunDirectory run) throws IOException {
-    file = run.query().resolve("commits-0");
-    if (Files.exists(file)) {
-      entries.addAll(Files.readAllLines(file));
+    file = run.query().resolve(PREFIX + UUID.randomUUID());
+    Map<Location, Long> times = new HashMap<>();
+    for (Location each : run.query().children()) {
+      if (each.name().startsWith(PREFIX)) {
+        inherited.add(each);
+        times.put(each, each.modifiedMs().orElse(0L));
+      }
+    }
+    inherited.sort(Comparator.comparingLong(each -> times.getOrDefault(each, 0L)));
+    for (Location each : inherited) {
+      each.read().orElse("").lines().forEach(entries::add);
     }
   }
 
@@ -34,9 +48,12 @@ public final class CommitLog {
   /** Durably records a commit. */
   public void add(long producerId, short epoch) throws IOException {
     entries.add(producerId + " " + epoch);
-    if (entries.size() > ENTRIES_MAX) {
+    while (inherited.isEmpty() && entries.size() > ENTRIES_MAX) {
       entries.removeFirst();
     }
-    AtomicFileWriter.write(file, String.join("\n", entries));
+    file.write(String.join("\n", entries));
+    while (!inherited.isEmpty()) {
+      inherited.removeLast().delete();
+    }
   }
 }

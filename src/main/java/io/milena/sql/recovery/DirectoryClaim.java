@@ -1,6 +1,7 @@
 package io.milena.sql.recovery;
 
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredServer;
 import io.milena.sql.kafka.StatementException;
 import java.io.IOException;
@@ -31,6 +32,12 @@ public final class DirectoryClaim {
   public DirectoryClaim(Path file, Consumer<StoredServer> metastore) {
     this.file = file;
     this.metastore = metastore;
+  }
+
+  /** Creates the claim of the directory that has a server's checkpoints. */
+  public static DirectoryClaim of(Path checkpoints, String serverId, Metastore metastore) {
+    return new DirectoryClaim(
+        checkpoints.resolve(serverId + ".claim"), server -> metastore.putServer(serverId, server));
   }
 
   /**

@@ -1,9 +1,7 @@
 package io.milena.sql.recovery;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.milena.common.files.AtomicFileWriter;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -24,17 +22,17 @@ public record QueryTotals(
   private static final JsonMapper JSON = new JsonMapper();
 
   /** Reads the totals. They are only informative, so a corrupt file does not stop the query. */
-  public static QueryTotals read(Path file) {
+  public static QueryTotals read(Location file) {
     try {
-      return JSON.readValue(file.toFile(), QueryTotals.class);
+      return JSON.readValue(file.read().orElse(""), QueryTotals.class);
     } catch (IOException _) {
       return NONE;
     }
   }
 
   /** Durably replaces the file. */
-  public void write(Path file) throws IOException {
-    AtomicFileWriter.write(file, JSON.writeValueAsString(this));
+  public void write(Location file) throws IOException {
+    file.write(JSON.writeValueAsString(this));
   }
 
   /** Returns the totals after a job has advanced from one report to another. */

@@ -1,38 +1,34 @@
 package io.milena.sql.recovery;
 
-import static java.util.Objects.requireNonNull;
-
-import io.milena.common.files.AtomicFileWriter;
 import io.milena.sql.kafka.StatementException;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.Serializable;
 
 /**
  * The directory of one run of a persistent query, which corresponds to one Flink job.
  *
- * <p>A job may commit transactions only while its directory has a lease. The server revokes the
- * lease before it selects the checkpoint for the next run, so a job that ignores its cancellation
- * is fenced.
+ * <p>A job may commit transactions only while its directory has a lease. A later run revokes the
+ * lease before it selects its checkpoint, so a job that ignores its cancellation is fenced, and so
+ * is the job of a server that has been replaced.
  */
-public record RunDirectory(Path path) {
-
-  private static final String LEASE = "lease";
+public record RunDirectory(Location path) implements Serializable {
 
   /** Returns the directory of the query, which contains all of its runs. */
-  public Path query() {
-    return requireNonNull(path.getParent());
+  public Location query() {
+    return path.parent();
+  }
+
+  private Location lease() {
+    return path.resolve("lease");
   }
 
   /** Creates the directory and its lease. */
-  public void grantLease() throws IOException {
-    Files.createDirectories(path);
-    AtomicFileWriter.write(path.resolve(LEASE), "");
-    AtomicFileWriter.syncDirectory(query());
+  void grantLease() throws IOException {
+    lease().write("");
   }
 
-  public boolean hasLease() {
-    return Files.exists(path.resolve(LEASE));
+  public boolean hasLease() throws IOException {
+    return lease().exists();
   }
 
   /**
@@ -40,17 +36,15 @@ public record RunDirectory(Path path) {
    *
    * @throws StatementException otherwise
    */
-  public void requireLease() {
+  public void requireLease() throws IOException {
     if (!hasLease()) {
       throw new StatementException(
-          "The SQL server has replaced this job: the file %s no longer exists."
-              .formatted(path.resolve(LEASE)));
+          "The SQL server has replaced this job: the file %s no longer exists.".formatted(lease()));
     }
   }
 
   /** Durably fences the job. */
   public void revokeLease() throws IOException {
-    Files.deleteIfExists(path.resolve(LEASE));
-    AtomicFileWriter.syncDirectory(path);
+    lease().delete();
   }
 }

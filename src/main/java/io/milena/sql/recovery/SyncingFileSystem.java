@@ -48,7 +48,7 @@ public final class SyncingFileSystem extends LocalFileSystem {
     return true;
   }
 
-  private static void createDirectories(File directory) throws IOException {
+  static void createDirectories(File directory) throws IOException {
     if (!directory.isDirectory()) {
       createDirectories(requireNonNull(directory.getParentFile()));
       Files.createDirectories(directory.toPath());

@@ -86,6 +86,10 @@ final class DelegatedLogin {
         serverProperties, CallbackHandler.class, Map.of(LOGIN_ID, id));
   }
 
+  Credentials.Token token() {
+    return tokens.current();
+  }
+
   /** Returns settings that contain the current token, for a connection that is opened now. */
   Map<String, String> currentCredentials() {
     return Credentials.withToken(serverProperties, tokens.current());

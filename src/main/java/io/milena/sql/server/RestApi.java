@@ -52,6 +52,7 @@ final class RestApi implements HttpHandler {
   private static final int FORBIDDEN = 40_300;
   private static final int NOT_FOUND = 40_400;
   private static final int SERVER_ERROR = 50_000;
+  private static final int UNAVAILABLE = 50_300;
 
   private static final class RequestException extends RuntimeException {
     final int code;
@@ -77,6 +78,17 @@ final class RestApi implements HttpHandler {
   public void handle(HttpExchange http) throws IOException {
     try (http) {
       serve(new DirectExchange(http), () -> authenticate(http));
+    }
+  }
+
+  /** Rejects a request to the port of a server that is not active. */
+  static void rejectAsStandby(HttpExchange http) throws IOException {
+    try (http) {
+      fail(
+          new DirectExchange(http),
+          error(
+              UNAVAILABLE,
+              "This SQL server is a standby. Send the request to the HTTP port of a node."));
     }
   }
 
@@ -158,10 +170,7 @@ final class RestApi implements HttpHandler {
     ObjectNode info = JSON.createObjectNode();
     info.putObject("KsqlServerInfo")
         .put("version", BuildInfo.current().version().orElse("unknown"))
-        .put(
-            "kafkaClusterId",
-            StatementException.await(
-                user.cluster().admin().describeCluster().clusterId(), "describe the cluster"))
+        .put("kafkaClusterId", user.cluster().id())
         .put("ksqlServiceId", settings.serviceId())
         .put("serverStatus", "RUNNING");
     return info;

@@ -22,7 +22,8 @@ record ServerSettings(
     InetSocketAddress listener,
     String serviceId,
     Map<String, String> client,
-    Map<String, String> sessionDefaults) {
+    Map<String, String> sessionDefaults,
+    ScalingSettings scaling) {
 
   private static final Pattern CLIENT_SETTING =
       Pattern.compile("bootstrap\\.servers|security\\.protocol|(sasl|ssl)\\..+");
@@ -41,7 +42,8 @@ record ServerSettings(
       } else if (Setting.find(name).isPresent()) {
         session.put(name, value);
       } else if (!name.equals(ServerDirectory.LISTENERS)
-          && !name.equals(ServerDirectory.SERVICE_ID)) {
+          && !name.equals(ServerDirectory.SERVICE_ID)
+          && !ScalingSettings.includes(name)) {
         throw new ConfigException(
             "'%s' is not a setting of the SQL server: see docs/guides/sql.md".formatted(name));
       }
@@ -57,7 +59,8 @@ record ServerSettings(
           listener(given.getOrDefault(ServerDirectory.LISTENERS, "http://127.0.0.1:0")),
           serviceId,
           client,
-          Setting.validated(session));
+          Setting.validated(session),
+          ScalingSettings.of(given, serviceId));
     } catch (StatementException invalid) {
       throw new ConfigException(String.valueOf(invalid.getMessage()));
     }

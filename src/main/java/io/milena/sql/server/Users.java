@@ -7,6 +7,7 @@ import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.Credentials;
 import io.milena.sql.kafka.RegistrySchemas;
 import io.milena.sql.kafka.StatementException;
+import io.milena.sql.kafka.TokenSource;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -47,6 +48,7 @@ final class Users {
   private final ServerSettings settings;
   private final byte[] token;
   private final User operator;
+  private @Nullable TokenSource operatorTokens;
   private final Map<String, User> users = new HashMap<>();
   private final Map<String, Verified> verified = new ConcurrentHashMap<>();
 
@@ -54,12 +56,24 @@ final class Users {
     this.settings = settings;
     this.token = Utils.utf8("Bearer " + token);
     this.operator =
-        new User(User.OPERATOR, cluster(settings.client(), settings::client), () -> true);
+        new User(
+            User.OPERATOR,
+            cluster(settings.client(), settings::client),
+            () -> true,
+            this::operatorToken);
   }
 
   private static Cluster cluster(
       Map<String, String> properties, Supplier<Map<String, String>> currentCredentials) {
     return new Cluster(properties, () -> Credentials.privateClient(currentCredentials.get()));
+  }
+
+  /** Only jobs on a Flink cluster need this token, so that the server's password stays here. */
+  private synchronized Credentials.Token operatorToken() {
+    if (operatorTokens == null) {
+      operatorTokens = new TokenSource(operator.cluster().admin(), User.OPERATOR);
+    }
+    return operatorTokens.current();
   }
 
   User operator() {
@@ -174,7 +188,8 @@ final class Users {
           return new User(
               name,
               cluster(login.clientProperties(), login::currentCredentials),
-              login::userExists);
+              login::userExists,
+              login::token);
         });
   }
 }

@@ -9,7 +9,8 @@ import java.time.Duration;
  * neither a pause nor an idle topic expires any state.
  */
 public final class Horizon {
-  static final long PERIOD_MS = Duration.ofHours(1).toMillis();
+  /** The wall-clock time between two advances. */
+  public static final long PERIOD_MS = Duration.ofHours(1).toMillis();
 
   private long time;
   private long lowestStreamTime = Long.MAX_VALUE;

@@ -25,6 +25,12 @@ public final class SourceClock {
   /** A partition is idle after this many rounds without records, so slow producers can catch up. */
   static final int IDLE_ROUNDS = 5;
 
+  /**
+   * Within this many rounds, an idle partition adopts a time that the query has reached. Besides
+   * the idle ones, these are the current round, and those in which the tasks exchange that time.
+   */
+  public static final int SETTLING_ROUNDS = IDLE_ROUNDS + 4;
+
   private static final class Partition {
     long latest = NONE;
     long time = NONE;

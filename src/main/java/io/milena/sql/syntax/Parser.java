@@ -78,6 +78,12 @@ public final class Parser {
 
   private Statement statement() {
     Position position = tokens.position();
+    if (tokens.at("ALTER", "QUERY")) {
+      tokens.expect("ALTER", "QUERY");
+      Identifier id = looseName();
+      tokens.expect("SET");
+      return new Statement.AlterQuery(position, id, tokens.string(), assignedValue());
+    }
     rejectUnsupported();
     if (tokens.atQuery() || tokens.atSubquery()) {
       return new Statement.Select(position, queries.query());
@@ -119,7 +125,7 @@ public final class Parser {
       throw tokens.error(
           "ASSERT is not supported.", "Use SHOW TOPICS or bin/milena schemas to check the state.");
     } else if (tokens.at("ALTER")) {
-      throw tokens.error("ALTER is not supported.", "Use CREATE OR REPLACE, or SET.");
+      throw tokens.error("ALTER is not supported.", "Use CREATE OR REPLACE, SET, or ALTER QUERY.");
     } else if (tokens.at("UPDATE") || tokens.at("DELETE")) {
       throw tokens.error(
           "The records of a topic cannot be changed.",

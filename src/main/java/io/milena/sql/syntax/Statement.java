@@ -103,6 +103,10 @@ public sealed interface Statement {
   record ControlQuery(Position position, QueryAction action, @Nullable Identifier queryId)
       implements Statement {}
 
+  /** {@code ALTER QUERY queryId SET 'name' = 'value'}. */
+  record AlterQuery(Position position, Identifier queryId, String name, String value)
+      implements Statement {}
+
   /** {@code SET 'name' = 'value'}, or {@code UNSET 'name'} if the value is null. */
   record SetProperty(Position position, String name, @Nullable String value) implements Statement {}
 

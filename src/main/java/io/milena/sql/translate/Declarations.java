@@ -251,7 +251,7 @@ public final class Declarations {
         : Format.JSON;
   }
 
-  private static boolean holds(Format format, List<Column> columns) {
+  static boolean holds(Format format, List<Column> columns) {
     return switch (format) {
       case NONE -> columns.isEmpty();
       case KAFKA ->

@@ -77,10 +77,11 @@ final class Join {
       joinRows();
     }
     Bounds bounds = bounds();
-    List<KeyColumn> keys =
-        plan.isContinuous()
-            ? new JoinKeys(plan, clause.type(), left, right, condition).keys()
-            : List.of();
+    JoinKeys joinKeys = new JoinKeys(plan, clause.type(), left, right, condition);
+    List<KeyColumn> keys = plan.isContinuous() ? joinKeys.keys() : List.of();
+    if (lookup == null && plan.isContinuous() && joinKeys.areEqualities()) {
+      plan.markShuffledBy(keys.stream().map(KeyColumn::slot).toList());
+    }
     Time time = lookup == null ? time() : left.time();
     boolean isTable = left.isTable() && right.isTable();
     if (isTable

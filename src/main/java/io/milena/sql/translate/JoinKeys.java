@@ -44,6 +44,16 @@ record JoinKeys(Plan plan, JoinType type, Relation left, Relation right, JoinCon
     return concat(left.keys(), right.keys());
   }
 
+  /** Returns whether the {@link #keys} are the expressions of all equalities. */
+  boolean areEqualities() {
+    List<Equality> all = condition.equalities();
+    return !left.isTable()
+        || (all.stream()
+                .allMatch(e -> find(left, e.left()) != null && find(right, e.right()) != null)
+            && covers(all, Equality::left, left)
+            && covers(all, Equality::right, right));
+  }
+
   private boolean covers(List<Equality> equalities, Function<Equality, Term> side, Relation table) {
     return table.keys().stream()
         .allMatch(key -> equalities.stream().anyMatch(e -> key.equals(find(table, side.apply(e)))));

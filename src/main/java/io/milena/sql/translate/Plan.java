@@ -67,6 +67,13 @@ final class Plan {
   private int routineNumbers;
   private boolean stateful;
   private boolean combinesTables;
+
+  /**
+   * The columns that must be in the key of the result for that key to determine the last shuffle,
+   * or null if it cannot. There are none if the rows have the key by which they were shuffled.
+   */
+  private @Nullable List<Slot> shuffleKey;
+
   private Translation.Buffering buffering = Translation.Buffering.NONE;
 
   Plan(Mode mode, PlanVersion version) {
@@ -131,6 +138,9 @@ final class Plan {
     String name = readable(definition.name()) + "_" + scans.size();
     scans.add(new Scan(name, definition, kind, watermarkDelayMs));
     stateful |= kind == Scan.Kind.CHANGELOG;
+    if (kind == Scan.Kind.CHANGELOG) {
+      shuffleKey = List.of();
+    }
     return Names.quote(name);
   }
 
@@ -165,6 +175,7 @@ final class Plan {
    */
   void markSortsByTime() {
     sortsByTime = true;
+    shuffleKey = null;
   }
 
   boolean sortsByTime() {
@@ -227,6 +238,7 @@ final class Plan {
    */
   void markTransientRows() {
     buffering = Translation.Buffering.OUTER_JOIN;
+    shuffleKey = null;
   }
 
   Translation.Buffering buffering() {
@@ -246,6 +258,7 @@ final class Plan {
         name,
         new Routine.Operator(input, types(keys), inputTypes, processor, types(results), updating));
     stateful = true;
+    shuffleKey = null;
     List<String> columns = new ArrayList<>();
     Grouping.concat(keys, results)
         .forEach(slot -> columns.add("f" + columns.size() + " AS " + sql(slot)));
@@ -264,6 +277,22 @@ final class Plan {
   /** Records that some rows have the key of a group, which can be NULL. */
   void markGroups() {
     hasGroups = true;
+    shuffleKey = List.of();
+  }
+
+  /** Records that a join has shuffled its rows by the key that it gives them. */
+  void markShuffledBy(List<Slot> key) {
+    shuffleKey = key;
+  }
+
+  /** PARTITION BY changes a key without a shuffle, which only the outermost SELECT shows. */
+  private boolean isShuffledByKey(String select, Translation.Output output) {
+    String columns = select.substring(0, Math.max(0, select.indexOf(" FROM "))) + ",";
+    return shuffleKey != null
+        && shuffleKey.stream()
+            .allMatch(slot ->
+                output.key().stream()
+                    .anyMatch(i -> columns.contains(" " + sql(slot) + " AS f" + i + ",")));
   }
 
   /**
@@ -288,6 +317,7 @@ final class Plan {
   void markStateful(Relation input) {
     stateful = true;
     combinesTables |= input.isTable();
+    shuffleKey = null;
   }
 
   boolean combinesTables() {
@@ -378,6 +408,7 @@ final class Plan {
         scans.stream().map(this::withUsedColumns).toList(),
         Collections.unmodifiableMap(routines),
         stateful,
+        isShuffledByKey(sql, output),
         output,
         sink,
         direct);

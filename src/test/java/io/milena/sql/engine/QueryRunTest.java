@@ -42,7 +42,8 @@ class QueryRunTest {
             Map.of(),
             Map.of(),
             false,
-            version);
+            version,
+            null);
     return Metastore.parseQuery(Metastore.toJson(query));
   }
 

@@ -142,6 +142,32 @@ class MaterializedTableTest {
   }
 
   @Test
+  void historyThatExceedsTheMemoryForTablesIsSearchedByAnyColumn() {
+    cluster.ensure(new NewTopic("large", 1, (short) 1));
+    String padding = "x".repeat(40_000);
+    producer.beginTransaction();
+    for (int time = 0; time < 2_000; time++) {
+      producer.send(
+          new ProducerRecord<>("large", 0, START_MS + time, "k" + time % 2, time + padding));
+    }
+    producer.commitTransaction();
+    write("large", "last", 2_000, true);
+    TableCache cache = new TableCache(1 << 20);
+
+    try (TableCache.Lease lease = cache.lease(cluster, definition("large"))) {
+      MaterializedTable table = lease.table();
+      table.keepHistory();
+
+      assertThat(valuesAt(table, "k0", 3)).containsExactly(2 + padding);
+      assertThat(List.of(4, 5, 6, 7))
+          .map(time -> table.lookUp(new int[] {1}, List.of(5 + padding), START_MS + time).size())
+          .containsExactly(0, 1, 1, 0);
+    } finally {
+      cache.close();
+    }
+  }
+
+  @Test
   void aDroppedTableLeavesTheCacheAfterItsLastUse() {
     Definition definition = definition("dropped");
     cluster.ensure(new NewTopic("dropped", 1, (short) 1));

@@ -34,6 +34,11 @@ class ServerSettingsTest {
     "listeners, https://127.0.0.1:8088, no TLS",
     "ksql.service.id, a/b, letters",
     "processing.guarantee, never, at_least_once or",
+    "checkpoints.url, hdfs://a/b, s3://BUCKET",
+    "checkpoints.url, file:relative, file:/DIR",
+    "flink.url, flink:8081, REST API",
+    "flink.url, http://flink:8081, need checkpoints.url",
+    "parallelism, 129, from 1 to 128",
     "pipeline.jars, a.jar, not a setting"
   })
   void rejectsInvalidSetting(String name, String value, String reason) {

@@ -2,60 +2,106 @@ package io.milena.sql.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 
+/** Compares the history with a search through all records. */
+@Seeded
 class TableHistoryTest {
-  private static final List<Object> KEY = List.of("k");
-  private static final List<Object> CURRENT = List.of("current");
 
-  private final TableHistory history = new TableHistory(1_000);
+  private record Written(String key, long time, String value) {}
 
-  private void replace(long time, String old, long bytes) {
-    history.onRecord(time);
-    history.add(KEY, time, old == null ? null : List.of(old), bytes);
+  private static final class MemoryStore implements TableHistory.Store {
+    private final NavigableMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
+
+    @Override
+    public void put(byte[] key, byte[] value) {
+      entries.compute(key, (_, _) -> value);
+    }
+
+    @Override
+    public Map.Entry<byte[], byte[]> floor(byte[] key) {
+      return entries.floorEntry(key);
+    }
+
+    @Override
+    public void scan(byte[] from, BiPredicate<byte[], byte[]> visitor) {
+      Map.Entry<byte[], byte[]> next = entries.ceilingEntry(from);
+      while (next != null && visitor.test(next.getKey(), next.getValue())) {
+        next = entries.higherEntry(next.getKey());
+      }
+    }
+  }
+
+  private final TableHistory history = new TableHistory(new MemoryStore());
+
+  private static String valueAt(TableHistory history, String key, long time) {
+    byte[] record = history.recordAt(Utils.utf8(key), time);
+    return record == null ? null : Utils.utf8(record);
   }
 
   @Test
-  void findsTheRowAsOfATime() {
-    history.onRecord(5);
-    replace(10, null, 0);
-    replace(20, "first", 0);
+  void findsTheLastWrittenRecordThatIsNotLaterThanTheTime() {
+    List<String> keys = List.of("", "a", "aa", "b");
+    for (long seed : Seeds.range(100)) {
+      Random random = new Random(seed);
+      TableHistory actual = new TableHistory(new MemoryStore());
+      List<Written> log = new ArrayList<>();
+      for (int i = 0; i < 40; i++) {
+        Written next =
+            new Written(
+                keys.get(random.nextInt(4)),
+                i - random.nextInt(8),
+                random.nextInt(4) == 0 ? null : "v" + i);
+        log.add(next);
+        actual.add(
+            Utils.utf8(next.key()),
+            next.time(),
+            next.value() == null ? null : Utils.utf8(next.value()),
+            false);
+        String key = keys.get(random.nextInt(4));
+        long time = random.nextInt(-10, 45);
 
-    assertThat(history.rowAt(KEY, 4, CURRENT)).isEqualTo(CURRENT);
-    assertThat(history.rowAt(KEY, 9, CURRENT)).isNull();
-    assertThat(history.rowAt(KEY, 10, CURRENT)).containsExactly("first");
-    assertThat(history.rowAt(KEY, 19, CURRENT)).containsExactly("first");
-    assertThat(history.rowAt(KEY, 20, CURRENT)).isEqualTo(CURRENT);
+        assertThat(valueAt(actual, key, time))
+            .as("seed %d: %s at %d in %s", seed, key, time, log)
+            .isEqualTo(
+                log.reversed().stream()
+                    .filter(each -> each.key().equals(key) && each.time() <= time)
+                    .findFirst()
+                    .map(Written::value)
+                    .orElse(null));
+      }
+    }
   }
 
   @Test
-  void appliesAnOutOfOrderRecordAtItsOwnTime() {
-    replace(10, null, 0);
-    replace(30, "first", 0);
-    replace(40, "second", 0);
-    assertThat(history.keysWith(List.of(0), List.of("second"))).containsExactly(KEY);
-    replace(20, "third", 0);
+  void theNextRowReplacesOneThatTheLogHasLost() {
+    history.add(Utils.utf8("k"), 10, null, true);
+    history.add(Utils.utf8("k"), 20, Utils.utf8("next"), true);
+    history.add(Utils.utf8("deleted"), 20, null, true);
 
-    assertThat(history.rowAt(KEY, 19, CURRENT)).containsExactly("first");
-    assertThat(history.rowAt(KEY, 20, CURRENT)).isEqualTo(CURRENT);
-    assertThat(history.rowAt(KEY, 35, CURRENT)).isEqualTo(CURRENT);
-    assertThat(history.keysWith(List.of(0), List.of("second"))).isEmpty();
-
-    replace(50, "too large to keep", 1_000);
-    assertThat(history.bytes()).isZero();
+    assertThat(valueAt(history, "k", 5)).isEqualTo("next");
+    assertThat(valueAt(history, "k", 15)).isNull();
+    assertThat(valueAt(history, "deleted", 5)).isNull();
   }
 
   @Test
-  void usesTheNextRowAfterItHasForgottenOne() {
-    replace(10, "first", 400);
-    assertThat(history.keysWith(List.of(0), List.of("first"))).containsExactly(KEY);
-    history.onRecord(1);
-    replace(20, "second", 400);
+  void theCurrentRowsApplyOnlyOutsideTheTimesOfTheRecords() {
+    history.add(Utils.utf8("a"), 20, null, false);
+    history.add(Utils.utf8("b"), 10, null, false);
 
-    assertThat(history.bytes()).isLessThanOrEqualTo(1_000);
-    assertThat(history.rowAt(KEY, 5, CURRENT)).containsExactly("second");
-    assertThat(history.keysWith(List.of(0), List.of("first"))).isEmpty();
-    assertThat(history.keysWith(List.of(0), List.of("second"))).containsExactly(KEY);
+    assertThat(List.of(9, 10, 19, 20))
+        .map(time -> history.isCurrent(time))
+        .containsExactly(true, false, false, true);
   }
 }
