@@ -65,7 +65,7 @@ class MilenaSql:
 
 
 class _Program:
-    """A Java program that answers each line of its input."""
+    """A Java program that responds to each line of its input."""
 
     def __init__(self, process: subprocess.Popen) -> None:
         self._process, self.pids = process, [process.pid]

@@ -14,7 +14,7 @@ import org.apache.flink.table.api.TableEnvironment;
 
 /**
  * Runs Flink SQL without Milena's code, with exactly-once checkpoints in RocksDB. The arguments are a directory and the parallelism.
- * Each line of the input is a statement, or {@code stop}, which cancels the last job. Each is answered with a line.
+ * Each line of the input is a statement, or {@code stop}, which cancels the last job. The response to each is a line.
  */
 public final class PlainFlink {
 

@@ -28,7 +28,7 @@ import org.apache.kafka.streams.kstream.StreamJoined;
 
 /**
  * Runs Nexmark's q17 and q20 with Kafka Streams, exactly once and otherwise on its defaults. The arguments are a directory, the number of
- * threads and the bootstrap servers. Each line of the input is a query and its result topic, or {@code stop}. Each is answered with a line.
+ * threads and the bootstrap servers. Each line of the input is a query and its result topic, or {@code stop}. The response to each is a line.
  */
 public final class PlainStreams {
 

@@ -33,7 +33,7 @@ record Continuations(PersistentQueries persistent, Descriptions descriptions) {
         : Optional.empty();
   }
 
-  /** An applied file is the same for every user, so only a statement of its own can ask for one. */
+  /** An applied file is the same for every user, so only a single statement can request one. */
   private static boolean asksForRebuild(Request request, StoredQuery previous, StoredQuery query) {
     return request.session().purpose() == Session.Purpose.EXECUTE
         && (Boolean.parseBoolean(Setting.PARTIAL_HISTORY.in(request.session().settings()))
