@@ -104,7 +104,9 @@ final class LocalServer {
    */
   SqlClient connect(Connection connection, Output output) throws IOException, InterruptedException {
     if (hasRunFor(connection)) {
-      return connectLocally(connection, output);
+      Optional<SqlClient> successor =
+          mayHaveSuccessor() ? RemoteServer.ifRunning(connection) : Optional.empty();
+      return successor.isPresent() ? successor.get() : connectLocally(connection, output);
     }
     if (!connection.addresses().stream().allMatch(RemoteServer::isLocal)) {
       requireCluster(connection);
@@ -113,6 +115,17 @@ final class LocalServer {
     Optional<SqlClient> running =
         data == null ? RemoteServer.ifRunning(connection) : Optional.empty();
     return running.isPresent() ? running.get() : connectLocally(connection, output);
+  }
+
+  /**
+   * Returns whether this server is stopped, and a standby of the default service may have taken
+   * over.
+   */
+  private boolean mayHaveSuccessor() throws IOException {
+    Map<String, String> settings = directory().readSettings();
+    return settings.containsKey(ServerDirectory.CHECKPOINTS_URL)
+        && !settings.containsKey(ServerDirectory.SERVICE_ID)
+        && !service().isActive();
   }
 
   private SqlClient connectLocally(Connection connection, Output output)

@@ -7,7 +7,9 @@ import io.milena.cli.service.LocalService;
 import io.milena.cli.service.LocalService.Mode;
 import io.milena.sql.client.ServerDirectory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +71,13 @@ final class StartCommand implements Callable<Integer> {
       settings.put(ServerDirectory.LISTENERS, "http://" + listen);
     }
     settings.putAll(overrides);
+    keepCheckpoints(
+        Files.exists(directory.settings()) ? directory.readSettings() : Map.of(), settings);
+    String place = settings.get(ServerDirectory.CHECKPOINTS_URL);
+    if (place != null && !overrides.containsKey(ServerDirectory.CHECKPOINTS_URL)) {
+      output.note(
+          "the checkpoints stay in %s ('-o checkpoints.url=' forgets that place)".formatted(place));
+    }
     if (!server.start(isDaemon ? Mode.SUPERVISED : Mode.FOREGROUND, settings, output)) {
       throw service.alreadyRunning();
     }
@@ -85,5 +94,19 @@ final class StartCommand implements Callable<Integer> {
       output.line("SQL server is %s at %s (pid %d)".formatted(endpoint.state(), url, pid));
     }
     return ExitCode.OK;
+  }
+
+  /**
+   * Adds the shared checkpoints of the previous start, without which its queries would not run. A
+   * given URL takes precedence, and an empty one removes them.
+   */
+  static void keepCheckpoints(Map<String, String> previous, Map<String, String> settings) {
+    if (!settings.containsKey(ServerDirectory.CHECKPOINTS_URL)) {
+      for (String name :
+          List.of(ServerDirectory.CHECKPOINTS_URL, ServerDirectory.CHECKPOINTS_ENDPOINT)) {
+        settings.computeIfAbsent(name, previous::get);
+      }
+    }
+    settings.remove(ServerDirectory.CHECKPOINTS_URL, "");
   }
 }

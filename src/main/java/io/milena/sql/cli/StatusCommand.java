@@ -59,7 +59,11 @@ final class StatusCommand implements Callable<Integer> {
                   endpoint.url(),
                   pid,
                   server.directory().log()));
-      EntityText.lines(listing).forEach(output::line);
+      if (endpoint.isStandby()) {
+        output.line("The active server lists the queries: bin/milena sql 'SHOW QUERIES'");
+      } else {
+        EntityText.lines(listing).forEach(output::line);
+      }
     }
     return listing.path("queries").findValuesAsText("state").contains("ERROR")
         ? ExitCode.FAILURE

@@ -19,6 +19,12 @@ public record ServerDirectory(Path path) implements ServiceDirectory {
   /** The setting that names the topic of the definitions. Servers with the same ID share them. */
   public static final String SERVICE_ID = "ksql.service.id";
 
+  /** The setting with the place of the checkpoints, if several servers can share them. */
+  public static final String CHECKPOINTS_URL = "checkpoints.url";
+
+  /** The setting with the S3-compatible server of that place. */
+  public static final String CHECKPOINTS_ENDPOINT = "checkpoints.endpoint";
+
   /**
    * The address of a running server, and the secret that authenticates its operator.
    *

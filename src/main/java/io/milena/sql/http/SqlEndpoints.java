@@ -132,7 +132,7 @@ public final class SqlEndpoints {
     return new HttpFailure(
         503,
         NO_SERVER,
-        "no SQL server is connected to this node: start one on any machine with 'bin/milena sql start --daemon --bootstrap HOST:PORT%s'"
+        "no SQL server is connected to this node: start one on any machine with 'bin/milena sql start --daemon --bootstrap HOST:PORT%s', or wait for its standby to take over"
             .formatted(service.equals(DEFAULT_SERVICE) ? "" : " -o ksql.service.id=" + service));
   }
 

@@ -210,7 +210,7 @@ public final class RemoteFlink implements FlinkCluster {
     try {
       return StatementException.await(
           response.orTimeout(timeout.toSeconds(), TimeUnit.SECONDS),
-          action + " in the Flink cluster");
+          action + " in the Flink cluster of flink.url");
     } catch (StatementException failure) {
       // The text of a rejection contains a stack trace.
       throw new StatementException(

@@ -1,5 +1,6 @@
 package io.milena.sql.server;
 
+import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.recovery.Location;
 import io.milena.tier.store.ObjectStore;
 import java.nio.file.Path;
@@ -21,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 record ScalingSettings(
     @Nullable Location checkpoints, @Nullable String endpoint, Map<String, String> flink) {
 
-  private static final String CHECKPOINTS = "checkpoints.url";
-  private static final String ENDPOINT = "checkpoints.endpoint";
+  private static final String CHECKPOINTS = ServerDirectory.CHECKPOINTS_URL;
+  private static final String ENDPOINT = ServerDirectory.CHECKPOINTS_ENDPOINT;
   private static final String FLINK_PREFIX = "flink.";
   private static final String FLINK = FLINK_PREFIX + "url";
   private static final Pattern REST_URL = Pattern.compile("(https?)://([^/@]+):(\\d{1,5})/?");
