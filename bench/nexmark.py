@@ -92,7 +92,8 @@ def _measure(endpoint: wire.Endpoint, engine: Engine, query: Query, topic: str, 
                 first_at = first_at or last[0]
             elif quiet_s > QUIET_S and not is_checked:
                 actual, is_checked = _comparable(_result(endpoint, topic, query), columns), True
-                if actual == wanted:
+                # The last commit may have come during the check.
+                if actual == wanted and wire.last_stable_offsets(endpoint, topic, range(PARTITIONS)) == offsets:
                     took_s, cpu_s, jit_s = (round(end - start, 2) for start, end in zip(before, last, strict=True))
                     return {'rows': len(expected), 'took_s': took_s, 'writing_s': round(last[0] - (first_at or last[0]), 2), 'cpu_s': cpu_s,
                             'cpu_s_without_jit': round(cpu_s - jit_s, 2)}
