@@ -107,7 +107,8 @@ public final class PartitionLog implements ReplicatedLog {
       return open(
           directory,
           partition,
-          ReplayedManifest.read(directory, topicId, partition.partition()),
+          ReplayedManifest.read(
+              directory, topicId, partition.partition(), ManifestFile.Writer.DIRECT),
           config,
           clock,
           state);

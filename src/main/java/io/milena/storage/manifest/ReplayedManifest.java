@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
 public record ReplayedManifest(
     LogManifest state, ManifestFile.@Nullable Content stored, ManifestFile.Writer writer) {
 
-  /** Replays a manifest on this thread, for a log that no actor owns. */
-  public static ReplayedManifest read(Path directory, Uuid topicId, int partition)
-      throws IOException {
+  /** Replays a manifest on this thread. No other thread may be writing it. */
+  public static ReplayedManifest read(
+      Path directory, Uuid topicId, int partition, ManifestFile.Writer writer) throws IOException {
     ManifestFile.Content stored = ManifestFile.read(directory);
     return new ReplayedManifest(
         stored != null && stored.manifest().isOf(topicId, partition)
             ? stored.manifest()
             : new LogManifest(topicId, partition),
         stored,
-        ManifestFile.Writer.DIRECT);
+        writer);
   }
 }

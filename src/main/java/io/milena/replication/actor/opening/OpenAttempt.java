@@ -36,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * The steps are in the order in which they run:
  *
  * <ol>
- *   <li>Choose the directory, and wait for the actor to replay the manifest.
+ *   <li>Choose the directory, and wait for the actor to replay the manifest. A log that was closed
+ *       cleanly needs no recovery, so its manifest is simply read.
  *   <li>Scan the segments, and compare them with the manifest.
  *   <li>If the only replica lacks records that the bucket has, download them, and start over.
  *   <li>Handle corrupt and lost records. If that changes the files, start over.
@@ -120,6 +121,19 @@ final class OpenAttempt implements Runnable {
       return Outcome.ANSWERED;
     }
     Path path = directory.logPath(handle.partition());
+    StartCheckpoints atStart = checkpoints(directory);
+    if (state instanceof ReplicaLifecycle.Opening
+        && atStart.cleanShutdown()
+        && atStart.lists(handle)) {
+      try {
+        return scan(
+            directory,
+            ReplayedManifest.read(
+                path, handle.topicId(), handle.partition().partition(), handle.recoveryWriter()));
+      } catch (IOException unreadable) {
+        throw LogFailedException.of(path, "opening it", unreadable);
+      }
+    }
     return after(
         handle.replay(path),
         (manifest, failure) ->

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * disk must not interrupt reads, though. The manifest therefore returns to its earlier state, a new
  * behavior starts from that without a replay, and the operation continues with the failure. A
  * rebuilt manifest and a move to another disk replace the state in the same way.
+ *
+ * <p>A log that was opened without a replay has no behavior until it has events, because starting
+ * one costs more than opening an idle log.
  */
 final class OperationRunner {
 
@@ -49,6 +52,9 @@ final class OperationRunner {
 
   /** The events for which that operation waits, with the rest of it. */
   private LogStep.@Nullable Persist<Void> step;
+
+  /** Whether those events wait for the behavior, which has not seen their command. */
+  private boolean isStepUnsent;
 
   /** The reason why the journal has rejected the events of the step, or null. */
   private @Nullable IOException rejection;
@@ -82,12 +88,16 @@ final class OperationRunner {
    * Returns whether the actor can continue with a manifest now. Otherwise a message of the journal
    * will follow.
    */
-  @SuppressWarnings("ReferenceEquality")
   boolean isReadyFor(ManifestFile file) {
-    if (!awaitsJournal && (behavior == null || state != file.state())) {
+    if (!awaitsJournal && !hasStateOf(file)) {
       start(file.directory(), file.state(), null);
     }
     return !awaitsJournal;
+  }
+
+  @SuppressWarnings("ReferenceEquality")
+  private boolean hasStateOf(ManifestFile file) {
+    return behavior != null && state == file.state();
   }
 
   /** Returns whether an operation waits only for {@link #RESUME}. */
@@ -105,16 +115,19 @@ final class OperationRunner {
   }
 
   /**
-   * Begins the operation of a command. The actor must be ready for it.
+   * Begins the operation of a command. The actor must be idle.
    *
    * <p>The commands on the data path enter Akka's handler only once they have events, which few of
    * them do. Akka rebuilds its behavior and its logging context for each command, which would add
    * up to a tenth to the CPU time of producing.
    */
-  void begin(ReplicaCommand.Operation next, ServingReplica serving) {
+  void begin(ReplicaCommand.Operation next, ServingReplica serving, ManifestFile file) {
     replica = serving;
-    if (!next.isOnDataPath() || advance(next) instanceof LogStep.Persist) {
+    if (!next.isOnDataPath() && hasStateOf(file)) {
       deliver(next);
+    } else if (advance(next) instanceof LogStep.Persist) {
+      awaitsJournal = false;
+      isStepUnsent = true;
     }
   }
 
@@ -151,8 +164,10 @@ final class OperationRunner {
 
   /** Begins or resumes an operation, and runs it until it ends or has events. */
   LogStep<Void> advance(ReplicaCommand next) {
-    if (awaitsJournal) {
-      return requireNonNull(step); // The operation has begun outside the handler.
+    if (isStepUnsent) { // The operation has begun outside the handler.
+      isStepUnsent = false;
+      awaitsJournal = true;
+      return requireNonNull(step);
     }
     LogStep.Persist<Void> resumed = step;
     IOException failure = rejection;
@@ -207,8 +222,7 @@ final class OperationRunner {
     awaitsJournal = false;
   }
 
-  /** Returns the writer with which another thread's recovery persists its events. */
   ManifestFile.Writer recoveryWriter() {
-    return handle::persistRecovery;
+    return handle.recoveryWriter();
   }
 }

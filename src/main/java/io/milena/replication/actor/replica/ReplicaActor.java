@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A command begins an operation on the log. Whenever that returns events, the actor persists
  * them, and {@link ReplicaCommand.Resume} then runs the part that relies on them. Recovery is the
  * replay of the manifest, followed by a scan of the segments on another thread. {@link
- * SupervisedReplica} starts this behavior for each attempt to open the log.
+ * SupervisedReplica} starts this behavior for each recovery, or else for the log's first event.
  *
  * <p>An idle actor runs on the network event loop that sends it a message. It runs there as a disk
  * task, so another thread takes over the loop if a write blocks. It moves to a background thread

@@ -585,8 +585,12 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     return replay.reply();
   }
 
-  /** Has the actor persist the events of the log's recovery, and waits for that. */
-  void persistRecovery(ManifestFile file, ManifestWrite write) throws IOException {
+  /** Returns the writer with which the thread that opens the log has the actor persist events. */
+  public ManifestFile.Writer recoveryWriter() {
+    return this::persistRecovery;
+  }
+
+  private void persistRecovery(ManifestFile file, ManifestWrite write) throws IOException {
     CompletableFuture<Void> done = new CompletableFuture<>();
     try {
       await(new ReplicaCommand.PersistRecovery(file, write, done), done);

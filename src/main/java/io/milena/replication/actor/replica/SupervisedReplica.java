@@ -162,9 +162,7 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
 
   private boolean canBegin(ReplicaCommand command) {
     if (serving != null) {
-      return operations.isIdle()
-          && operations.isReadyFor(requireNonNull(log).manifest())
-          && !(serving.isSlow(command) && moveToBackground());
+      return operations.isIdle() && !(serving.isSlow(command) && moveToBackground());
     }
     return switch (command) {
       case ReplicaCommand.Replay _ -> operations.isIdle();
@@ -210,7 +208,7 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
 
   private void begin(ReplicaCommand.Operation operation, ServingReplica replica) {
     isSlowOperation = replica.isSlow(operation);
-    operations.begin(operation, replica);
+    operations.begin(operation, replica, requireNonNull(log).manifest());
   }
 
   private void onFailure(ReplicaCommand command, Throwable failure) {

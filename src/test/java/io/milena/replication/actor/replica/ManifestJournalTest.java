@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -53,8 +54,15 @@ class ManifestJournalTest {
   private static final Uuid TOPIC = new Uuid(1, 1);
 
   private final ActorTestKit testKit = NodeDispatchers.testKit();
+  private final AtomicInteger startedBehaviors = new AtomicInteger();
   private final ReplicaActor.Environment environment =
-      new RecordingSupervisor().environment(Runnable::run);
+      new RecordingSupervisor()
+          .environment(
+              Runnable::run,
+              actor -> {
+                startedBehaviors.incrementAndGet();
+                return actor;
+              });
   private int partitions;
 
   @TempDir Path root;
@@ -105,6 +113,11 @@ class ManifestJournalTest {
     return handle.replay(directory).toCompletableFuture().join();
   }
 
+  private static ReplayedManifest read(Path directory, ManifestFile.Writer writer)
+      throws IOException {
+    return ReplayedManifest.read(directory, TOPIC, 0, writer);
+  }
+
   private Leader lead(Path disk) {
     ReplicaHandle handle = start();
     Path directory = disk.resolve(handle.partition().toString());
@@ -141,6 +154,21 @@ class ManifestJournalTest {
 
     assertThat(first.manifest().epochs().latestEpoch()).isEqualTo(7);
     assertThat(ManifestFile.read(leader.log().directory()).number()).isEqualTo(first.number());
+  }
+
+  @Test
+  void logThatIsOpenedWithoutAReplayStartsItsBehaviorAtTheFirstEvent() throws Exception {
+    ReplicaHandle handle = start();
+    Leader leader = lead(handle, open(handle, root, read(root, handle.recoveryWriter())));
+    assertThat(startedBehaviors).hasValue(0);
+
+    CompletableFuture<AppendOutcome> first = leader.append();
+    leader.append().join();
+
+    assertThat(first).isCompleted();
+    assertThat(leader.log().logEndOffset()).isEqualTo(2);
+    assertThat(startedBehaviors).hasValue(1);
+    assertThat(ForgedLogs.manifest(root).epochs().latestEpoch()).isEqualTo(7);
   }
 
   @Test
@@ -326,7 +354,7 @@ class ManifestJournalTest {
     ReplicaHandle handle = start();
     TestReplicas.configure(
         handle, new ReplicaConfig(LogConfig.of(Map.of("durability", "fsync")), 1));
-    PartitionLog log = open(handle, directory, ReplayedManifest.read(directory, TOPIC, 0));
+    PartitionLog log = open(handle, directory, read(directory, ManifestFile.Writer.DIRECT));
     log.appendAsLeader(LogFixtures.batch(1, 300, 1), 7, AppendOrigin.CLIENT, 1).run();
     log.flush(300);
     lead(handle, log);
