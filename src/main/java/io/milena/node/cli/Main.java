@@ -34,7 +34,6 @@ import io.milena.cli.transactions.TransactionsCommand;
 import io.milena.cli.users.UsersCommand;
 import io.milena.common.BuildInfo;
 import io.milena.common.ProcessLocale;
-import io.milena.feature.Feature;
 import io.milena.node.Features;
 import io.milena.node.certificates.cli.CertsCommand;
 import io.milena.node.debug.DebugCommand;
@@ -144,7 +143,8 @@ public final class Main implements RootCommand {
     // Each Kafka client needs this server, which another core can start during the parsing.
     Thread.ofPlatform().daemon().start(ManagementFactory::getPlatformMBeanServer);
     String[] arguments = translateKafkaTool(args);
-    CommandLine command = commandLine(commandsFor(arguments), isDebug(args));
+    CommandLine command =
+        commandLine(Subcommands.neededFor(arguments, allCommands()), isDebug(args));
     // Kafka's tools do not prompt, and scripts often run them with 'docker exec -it'.
     command.<Main>getCommand().ownsTerminal = args.length > 0 && !KafkaTools.isTool(args[0]);
     System.exit(command.execute(arguments));
@@ -152,7 +152,7 @@ public final class Main implements RootCommand {
 
   /** Runs a command in this process, and returns its {@linkplain ExitCode exit code}. */
   public static int run(Writer out, Writer err, String... arguments) {
-    return commandLine(commandsFor(arguments), false)
+    return commandLine(Subcommands.neededFor(arguments, allCommands()), false)
         .setOut(new PrintWriter(out))
         .setErr(new PrintWriter(err))
         .execute(arguments);
@@ -181,32 +181,10 @@ public final class Main implements RootCommand {
     return all;
   }
 
-  /**
-   * Returns the commands that are needed to run some arguments. The parser inspects each option of
-   * each command that it is given, so an unused feature would otherwise slow every command down.
-   */
-  private static List<Class<?>> commandsFor(String[] arguments) {
-    String name = arguments.length == 0 ? "" : arguments[0];
-    if (List.of(arguments).equals(List.of("--version"))) {
-      return List.of();
-    }
-    List<Class<?>> named =
-        allCommands().stream()
-            .filter(type -> type.getAnnotation(Command.class).name().equals(name))
-            .toList();
-    return named.isEmpty() ? allCommands() : named;
-  }
-
   /** Creates a parser, which prints failures to its error writer in one or two lines. */
-  private static CommandLine commandLine(List<Class<?>> commands, boolean isDebug) {
+  private static CommandLine commandLine(List<CommandLine> commands, boolean isDebug) {
     CommandLine command = new CommandLine(new Main());
-    for (Class<?> type : commands) {
-      CommandLine subcommand = new CommandLine(type);
-      for (Feature feature : Features.ALL) {
-        feature.subcommands().getOrDefault(type, List.of()).forEach(subcommand::addSubcommand);
-      }
-      command.addSubcommand(subcommand);
-    }
+    commands.forEach(command::addSubcommand);
     command.addSubcommand(HelpCommand.class);
     command.setCaseInsensitiveEnumValuesAllowed(true);
     command.setAbbreviatedOptionsAllowed(false);
@@ -245,7 +223,7 @@ public final class Main implements RootCommand {
 
   @Override
   public CommandLine newCommandLine() {
-    return commandLine(allCommands(), false);
+    return commandLine(Subcommands.of(allCommands()), false);
   }
 
   @Override
