@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The counterpart of ShareLoad's {@code work} command for RabbitMQ. It fills a durable classic queue with persistent jobs and reports.
- * Consumers with a prefetch count of 1 then acknowledge each job, and it reports again. The arguments are the port, the queue, the number
- * of jobs and the number of consumers.
+ * The counterpart of ShareLoad's {@code work} command for RabbitMQ. It fills a durable queue with persistent jobs and reports.
+ * Consumers then acknowledge the jobs, half of their prefetch count at a time, and it reports again. The arguments are the port, the queue,
+ * the number of jobs, the number of consumers, the type of the queue and the prefetch count.
  */
 public final class RabbitLoad {
 
@@ -22,18 +22,19 @@ public final class RabbitLoad {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setHost("127.0.0.1");
     factory.setPort(Integer.parseInt(arguments[0]));
-    Load.start(() -> run(factory, arguments[1], Integer.parseInt(arguments[2]), Integer.parseInt(arguments[3])));
+    Load.start(() -> run(factory, arguments[1], Integer.parseInt(arguments[2]), Integer.parseInt(arguments[3]), arguments[4], Integer.parseInt(arguments[5])));
   }
 
-  private static void run(ConnectionFactory factory, String queue, int jobs, int consumers) throws Exception {
+  private static void run(ConnectionFactory factory, String queue, int jobs, int consumers, String type, int prefetch) throws Exception {
     List<Connection> connections = new ArrayList<>();
     List<Channel> channels = new ArrayList<>();
     for (int i = 0; i < consumers; i++) {
       connections.add(factory.newConnection());
       channels.add(connections.getLast().createChannel());
-      channels.getLast().basicQos(1);
+      channels.getLast().basicQos(prefetch);
     }
-    fill(connections.getFirst().createChannel(), queue, jobs);
+    fill(connections.getFirst().createChannel(), queue, jobs, type);
+    int batch = Math.ceilDiv(prefetch, 2);
     Load.report("{}");
 
     Load.Tally tally = new Load.Tally(jobs);
@@ -42,22 +43,29 @@ public final class RabbitLoad {
       channel.basicConsume(
           queue,
           false,
+          queue,
           (_, delivery) -> {
-            channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+            long tag = delivery.getEnvelope().getDeliveryTag();
+            if (tag % batch == 0) {
+              channel.basicAck(tag, batch > 1);
+            }
             tally.add(delivery.getBody());
           },
           _ -> Load.exitOn(new IllegalStateException("RabbitMQ cancelled a consumer")));
     }
     tally.awaitCompletion();
     long tookNs = System.nanoTime() - startNs;
+    for (Channel channel : channels) { // Closing a connection would deliver its last jobs to another.
+      channel.basicCancel(queue);
+    }
     for (Connection connection : connections) {
       connection.close();
     }
-    Load.report("{\"records\":%d,\"records_per_s\":%.0f,\"records_per_poll\":1}", jobs, jobs * 1e9 / tookNs);
+    Load.report("{\"records\":%d,\"records_per_s\":%.0f,\"records_per_poll\":%d}", jobs, jobs * 1e9 / tookNs, batch);
   }
 
-  private static void fill(Channel channel, String queue, int jobs) throws Exception {
-    channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "classic"));
+  private static void fill(Channel channel, String queue, int jobs, String type) throws Exception {
+    channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", type));
     channel.confirmSelect();
     for (int number = 1; number <= jobs; number++) {
       channel.basicPublish("", queue, MessageProperties.MINIMAL_PERSISTENT_BASIC, Load.job(number));

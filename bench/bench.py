@@ -32,6 +32,7 @@ import machine
 import nexmark
 import operations
 import outages
+import pipeline
 import report
 import scaling
 import sql
@@ -57,13 +58,13 @@ def numbers(text):
 def names(scale, quick):
     known = workloads(scale) + http_workloads(scale) + secured_workloads(scale) + busy.workloads(scale)
     return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions', aged.NAME, expiry.NAME,
-            scaling.NAME, *(workload.name for workload in durability.WORKLOADS), *groups.NAMES, *(row.name for row in interfaces.ROWS), *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *nexmark.NAMES, *tier.NAMES, *zones.NAMES]
+            scaling.NAME, *(workload.name for workload in durability.WORKLOADS), *groups.NAMES, *(row.name for row in interfaces.ROWS), *link.NAMES, pipeline.NAME, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *nexmark.NAMES, *tier.NAMES, *zones.NAMES]
 
 
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "aged", "busy", "durability", "expiry", "http", "groups", "interfaces", "link", "operations", "outages", "scaling", "sql", "tier" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "aged", "busy", "durability", "expiry", "http", "groups", "interfaces", "link", "operations", "outages", "pipeline", "scaling", "sql", "tier" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1)')
     parser.add_argument('--partitions', type=numbers, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--sizes', type=numbers, default='3,6,12', metavar='N,...', help='numbers of nodes in the "scaling" workload (default 3,6,12)')
@@ -74,7 +75,7 @@ def arguments():
     parser.add_argument('--monitored', action='store_true', help='compare Milena with JMX and scrubbing to Milena without them, by default in four workloads')
     parser.add_argument('--scale', type=float, help='length factor for the workloads; default 1, with --quick %s' % QUICK_SCALE)
     parser.add_argument('--passes', type=int, help='number of passes over the workloads; by default, producing and consuming repeat until their CPU cost has stopped falling, outages run once for each victim, durability and scaling once, and the others 3 times')
-    parser.add_argument('--sides', help='systems to measure (default milena,kafka,rabbitmq,floor; only %s and durability use RabbitMQ, only the busy workloads use the floor, and durability adds replicated and kafka-flush)' % groups.SINGLE_JOBS)
+    parser.add_argument('--sides', help='systems to measure (default milena,kafka,rabbitmq,floor; only groups and durability use RabbitMQ, only the busy workloads use the floor, and durability adds replicated and kafka-flush)')
     parser.add_argument('--rabbitmq', metavar='FILE', help="RabbitMQ's rabbitmq-server script (default: Debian's, or the one on the PATH)")
     parser.add_argument('--seed', type=int, default=random.randrange(10 ** 6), help='seed of the records in the interfaces and Nexmark workloads (default: a new one)')
     parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
@@ -112,7 +113,11 @@ def arguments():
     options.passes_max = with_default(options.passes, report.WARM_PASS, PASSES_MAX)
     options.passes = options.passes or report.WARM_PASS
     options.sides = options.sides.split(',')
-    if options.only == 'link':
+    if options.only == pipeline.NAME:
+        if options.nodes > 1 or options.secure or options.previous or options.monitored or options.rtt:
+            parser.error('the pipeline workload cannot be combined with --nodes 3, --secure, --previous, --monitored or --rtt')
+        options.sides = ['milena']
+    elif options.only == 'link':
         if options.nodes > 1 or options.secure or options.previous or options.monitored:
             parser.error('the link workloads cannot be combined with --nodes 3, --secure, --previous or --monitored')
         options.sides = ['milena', 'kafka']
@@ -157,10 +162,10 @@ def arguments():
         if not store.find_minio():
             parser.error('the tier workloads need MinIO: put minio on the PATH, or run src/multi-jvm/tier/install')
         options.sides = ['milena']
-    if 'rabbitmq' in options.sides and groups.SINGLE_JOBS in options.groups:
+    if 'rabbitmq' in options.sides and set(groups.WITH_RABBITMQ) & set(options.groups):
         found = find_rabbitmq(options.rabbitmq)
         if not found:
-            parser.error('%s needs RabbitMQ: install it (see bench/README.md) and pass --rabbitmq, or use --sides milena,kafka' % groups.SINGLE_JOBS)
+            parser.error('these workloads need RabbitMQ: install it (see bench/README.md) and pass --rabbitmq, or use --sides milena,kafka')
         options.rabbitmq = found
     elif options.durability and 'rabbitmq' in options.sides:
         options.rabbitmq = find_rabbitmq(options.rabbitmq)
@@ -220,7 +225,7 @@ class Bench:
         if options.rabbitmq:
             self.all_sides.append(RabbitMq(options.rabbitmq, os.path.join(self.directory, 'data', 'rabbitmq'), self.tools, options.port + 4, False, 1))
         for side in self.sides:
-            if (options.http or options.durability or options.interfaces) and isinstance(side, Milena):
+            if (options.http or options.durability or options.interfaces or options.only == pipeline.NAME) and isinstance(side, Milena):
                 side.serve_http(options.port + 1)
             if options.unflushed and isinstance(side, Milena):
                 side.common_settings = ['log.durability=replicated']
@@ -243,6 +248,9 @@ class Bench:
         try:
             if self.options.only == 'link':
                 self._link()
+                return 0
+            if self.options.only == pipeline.NAME:
+                self._pipeline(self.sides[0])
                 return 0
             if self.options.interfaces:
                 self._interfaces(self.sides[0])
@@ -413,6 +421,12 @@ class Bench:
                 self._write({'kind': 'link', **line})
                 progress('bench: ' + ', '.join('%s %s' % pair for pair in line.items()))
 
+    def _pipeline(self, node: Milena) -> None:
+        with self._locked():
+            for line in pipeline.measure(node, self.options.passes, self.options.scale):
+                self._write({'kind': pipeline.NAME, 'workload': pipeline.NAME, **line})
+                progress('bench: ' + ', '.join(f'{name} {value}' for name, value in line.items()))
+
     def _zones(self):
         network = zones.Network(self.directory, self.options.nodes)
         for side in self.sides:
@@ -453,14 +467,16 @@ class Bench:
             with self._locked():
                 side.wipe()
                 side.start('first')
-                if side.name != 'rabbitmq' and any(name in selected and side.name in groups.SIDES[name] for name in (groups.BATCHES, groups.SINGLE_JOBS)):
+                if side.name != 'rabbitmq' and any(name in selected and side.name in groups.SIDES[name] for name in (groups.BATCHES, *groups.WITH_RABBITMQ)):
                     groups.fill(side, scale)
                 machine.await_idle(side.pids, 20)
                 side.pause()
         for number in range(1, self.options.passes + 1):
             order = sides if number % 2 else sides[::-1]
             self._run_group_workload(groups.BATCHES, order, number, groups.batches, number, scale)
-            self._run_group_workload(groups.SINGLE_JOBS, order, number, groups.single_jobs, number, scale)
+            self._run_group_workload(groups.SINGLE_JOBS, order, number, groups.single_jobs, number, scale, 'classic')
+            self._run_group_workload(groups.QUORUM_BATCHES, order, number, groups.quorum_batches, number, scale)
+            self._run_group_workload(groups.QUORUM_SINGLE_JOBS, order, number, groups.single_jobs, number, scale, 'quorum')
         self._run_group_workload(groups.JOIN, sides, self.options.passes, groups.join)
         self._run_group_workload(groups.DELAYED, sides, self.options.passes, groups.delayed, scale)
         for side in sides:

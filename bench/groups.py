@@ -1,12 +1,16 @@
 """The workloads for share groups and consumer groups. Each yields its results as dictionaries. See bench/README.md."""
 import time
+from collections.abc import Iterator
 
 import machine
 import wire
+from sides import Side
 from tools import read_report
 
-BATCHES, SINGLE_JOBS, JOIN, DELAYED = NAMES = 'groups-share-500', 'groups-share-1', 'groups-join', 'groups-delayed'
-SIDES = {BATCHES: ('milena', 'kafka'), SINGLE_JOBS: ('milena', 'rabbitmq'), JOIN: ('milena', 'kafka'), DELAYED: ('milena',)}
+BATCHES, SINGLE_JOBS, QUORUM_BATCHES, QUORUM_SINGLE_JOBS, JOIN, DELAYED = NAMES = (
+    'groups-share-500', 'groups-share-1', 'groups-quorum-500', 'groups-quorum-1', 'groups-join', 'groups-delayed')
+WITH_RABBITMQ = SINGLE_JOBS, QUORUM_BATCHES, QUORUM_SINGLE_JOBS
+SIDES = {BATCHES: ('milena', 'kafka'), **dict.fromkeys(WITH_RABBITMQ, ('milena', 'rabbitmq')), JOIN: ('milena', 'kafka'), DELAYED: ('milena',)}
 
 QUEUE, PARTITIONS, CONSUMERS = 'jobs', 8, 8
 # Kafka's cost depends on fetch.max.bytes, and is several times higher with the default. The report uses the best of these sizes.
@@ -34,13 +38,22 @@ def batches(side, number, scale):
         yield {'fetch_kib': kib, **_share_group(side, 'batches-%d-%d' % (number, kib), _backlog(scale), 'fetch.max.bytes=%d' % (kib * 1024))}
 
 
-def single_jobs(side, number, scale):
+def quorum_batches(side: Side, number: int, scale: float) -> Iterator[dict[str, float]]:
+    """Takes up to 500 jobs at a time. A quorum queue gets a fifth of the backlog, because filling it is slow."""
+    name = f'quorum-batches-{number}'
+    if side.name == 'milena':
+        yield _share_group(side, name, _backlog(scale))
+    else:
+        yield _measure_cpu(side, 'RabbitLoad', side.port, name, _backlog(scale) // 5, CONSUMERS, 'quorum', 500)
+
+
+def single_jobs(side, number, scale, queue_type):
     """Takes and acknowledges one job at a time."""
-    jobs, name = max(2000, int(60_000 * scale)), 'single-%d' % number
+    jobs, name = max(2000, int(60_000 * scale)), 'single-%s-%d' % (queue_type, number)
     if side.name == 'milena':
         yield _share_group(side, name, jobs, 'share.acquire.mode=record_limit', 'max.poll.records=1')
     else:
-        yield _measure_cpu(side, 'RabbitLoad', side.port, name, jobs, CONSUMERS)
+        yield _measure_cpu(side, 'RabbitLoad', side.port, name, jobs, CONSUMERS, queue_type, 1)
 
 
 def _share_group(side, group, jobs, *settings):

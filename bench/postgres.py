@@ -1,4 +1,4 @@
-"""A temporary PostgreSQL server that only has a socket in its own directory."""
+"""A temporary PostgreSQL server."""
 import contextlib
 import glob
 import os
@@ -11,8 +11,8 @@ from machine import Unavailable
 
 
 @contextlib.contextmanager
-def server() -> Iterator[Callable[[str], str]]:
-    """Yields a function that runs a script with psql, and returns the rows that it prints."""
+def server(port: int | None = None) -> Iterator[Callable[[str], str]]:
+    """Yields a function that runs a script with psql, and returns the rows that it prints. With a port, connectors can capture its changes on loopback."""
     path = os.pathsep.join([*glob.glob('/usr/lib/postgresql/*/bin'), os.environ['PATH']])  # Debian keeps the server's programs off the PATH
     if not shutil.which('initdb', path=path):
         raise Unavailable('PostgreSQL was not found: install the package postgresql')
@@ -20,12 +20,13 @@ def server() -> Iterator[Callable[[str], str]]:
     with tempfile.TemporaryDirectory() as directory:
         def run(*command: str, script: str = '') -> str:
             return subprocess.run(command, input=script, stdout=subprocess.PIPE, text=True, check=True, user=user, cwd=directory,
-                                  env={'PATH': path, 'PGDATA': f'{directory}/data', 'PGHOST': directory, 'PGTZ': 'UTC'}).stdout
+                                  env={'PATH': path, 'PGDATA': f'{directory}/data', 'PGHOST': directory, 'PGPORT': str(port or 5432), 'PGUSER': 'postgres', 'PGTZ': 'UTC'}).stdout
 
         if user:
             shutil.chown(directory, user)
-        run('initdb', '--no-sync', '--no-locale', '--auth=trust')
-        run('pg_ctl', 'start', '--log=log', '--options', f"-k {directory} -h '' -c fsync=off -c work_mem=256MB -c jit=off")
+        run('initdb', '--no-sync', '--no-locale', '--auth=trust', '--username=postgres')
+        access = '-h 127.0.0.1 -c wal_level=logical' if port else "-h ''"
+        run('pg_ctl', 'start', '--log=log', '--options', f'-k {directory} {access} -c fsync=off -c work_mem=256MB -c jit=off')
         try:
             yield lambda script: run('psql', '--no-psqlrc', '--quiet', '--tuples-only', '--no-align', '--set=ON_ERROR_STOP=1', 'postgres', script=script)
         finally:

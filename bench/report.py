@@ -12,6 +12,7 @@ import link
 import nexmark
 import operations
 import outages
+import pipeline
 import scaling
 import sql
 import tier
@@ -102,7 +103,7 @@ GROUP_CPU_TARGETS = [  # workload, the system that it is compared with, the limi
     (groups.BATCHES, 'kafka', 0.6),
     (groups.SINGLE_JOBS, 'rabbitmq', 0.5),
 ]
-JOIN_RATIO = 0.25
+JOIN_RATIO, QUORUM_TIME_RATIO = 0.25, 0.5
 JOIN_GAP_MS = 5 * groups.RECORD_INTERVAL_MS  # a longer gap between the records of a member counts as a pause
 DELAYED_JOB_BYTES = 64
 
@@ -140,7 +141,7 @@ class Results:
     def __init__(self, paths):
         self.figures, self.failures, self.header = {}, [], {}
         self.partitions = {}  # figure -> side -> values
-        self.lines = []  # the lines of the durability, expiry, groups, interfaces, link, operations, outages, scaling, SQL, tier and zones workloads
+        self.lines = []  # the lines of the durability, expiry, groups, interfaces, link, operations, outages, pipeline, scaling, SQL, tier and zones workloads
         self._peaks = {}
         self._passes = {}  # side -> pass -> the lines of the workloads that produce and consume
         for path in paths:
@@ -173,7 +174,7 @@ class Results:
                 for phase, start in ('cold', 'first'), ('warm', 'restart'):
                     for how in 'secured', 'open':
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
-            case 'durability' | 'expiry' | 'groups' | 'interfaces' | 'link' | 'operations' | 'outages' | 'scaling' | 'sql' | 'tier' | 'zones':
+            case 'durability' | 'expiry' | 'groups' | 'interfaces' | 'link' | 'operations' | 'outages' | 'pipeline' | 'scaling' | 'sql' | 'tier' | 'zones':
                 self.lines.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
@@ -332,8 +333,12 @@ def _warm_figure(results, workload, side, figure, combine=statistics.median):
     return min(map(combine, by_size.values()), default=None)
 
 
+def _us_per_item(rates: list[float]) -> float:
+    return 1e6 / statistics.median(rates)
+
+
 def _comparison_rows(results):
-    """Reports the expiry, groups and SQL workloads."""
+    """Reports the expiry, groups, pipeline and SQL workloads."""
     rows = []
 
     def add(workload, title, figure, peer, ratio_max=None, value_max=None, combine=statistics.median):
@@ -353,6 +358,11 @@ def _comparison_rows(results):
         add(workload, 'broker CPU, s/million', 'cpu_s_per_million', peer, ratio_max=limit)
         add(workload, 'the same without JIT compiler threads', 'cpu_s_per_million_without_jit', peer, ratio_max=limit)
         add(workload, 'CPU of other processes, s', 'other_cpu_s', peer)
+    for workload in groups.QUORUM_BATCHES, groups.QUORUM_SINGLE_JOBS:
+        add(workload, 'time per job, µs', 'records_per_s', 'rabbitmq', ratio_max=QUORUM_TIME_RATIO, combine=_us_per_item)
+        add(workload, 'broker CPU, s/million', 'cpu_s_per_million', 'rabbitmq')
+    add(pipeline.NAME, 'time per row, µs', 'rows_per_s', pipeline.APACHE, ratio_max=1, combine=_us_per_item)
+    add(pipeline.NAME, 'worker CPU, s/million', 'cpu_s_per_million', pipeline.APACHE)
     add(groups.JOIN, 'first record of a new member, s', 'first_record_s', 'kafka', ratio_max=JOIN_RATIO)
     add(groups.JOIN, 'longest gap of another member, ms', 'longest_gap_ms', 'kafka', value_max=JOIN_GAP_MS, combine=max)
     add(groups.JOIN, 'the same before the joins', 'stable_gap_ms', 'kafka', combine=max)
