@@ -215,9 +215,7 @@ final class LogLoader implements LogScan.Listener {
           end,
           "the journal shows that the log had records up to offset "
               + state.replayed().flushedOffset());
-    } else if (state.replayed().mayLackEnd()
-        && state.mayHaveLostUnflushed()
-        && manifest.journalId() != LogManifest.NO_JOURNAL_ID) {
+    } else if (state.mayLackJournaledEnd(manifest)) {
       report.onLoss(end, "the journal is corrupt or missing, and may have had later records");
     }
   }

@@ -104,6 +104,29 @@ class LostRecordsTest {
   }
 
   @Test
+  void lossesOfAWholeTopicAreAcceptedWithOneCommand() throws Exception {
+    create(start(1), new NewTopic("t", 3, (short) 1));
+    try (var producer = nodes.getFirst().producer(Map.of())) {
+      for (int i = 0; i < 9; i++) {
+        producer.send(new ProducerRecord<>("t", i % 3, null, "value " + i)).get();
+      }
+    }
+    stop();
+    corruptBatch(segment(1, "t-0", 0), 1);
+    corruptBatch(segment(1, "t-2", 0), 0);
+
+    start(1);
+    run(1, "scrub", "--start", "--wait");
+    assertThat(run(1, "scrub", "--accept-loss", "t"))
+        .contains("t-0 cannot read offsets 1 to 1", "t-2 cannot read offsets 0 to 0")
+        .doesNotContain("t-1 ");
+    assertThat(accept("t")).contains("t-0 has given up", "t-2 has given up").doesNotContain("t-1 ");
+
+    assertThat(consume("t", 0, 3)).containsExactly("value 0", "value 6");
+    assertThat(run(0, "scrub", "--accept-loss", "t")).contains("no known loss");
+  }
+
+  @Test
   void groupWaitsAtItsCorruptCommit() throws Exception {
     create(start(1), new NewTopic("t", 1, (short) 1));
     try (Admin admin = nodes.getFirst().admin()) {

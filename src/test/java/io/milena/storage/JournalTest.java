@@ -331,7 +331,7 @@ class JournalTest {
   }
 
   @Test
-  void theOfflineToolsKnowThatTheJournalHasRecords() {
+  void theOfflineToolsKnowThatTheJournalHasRecords() throws Exception {
     appendTo(first);
     losePower();
     Path log = journal.resolveSibling("t-0");
@@ -339,9 +339,20 @@ class JournalTest {
     assertThat(LogCheck.check(log).isValid()).isTrue();
     assertThat(LogCheck.check(log).findings())
         .anyMatch(each -> each.description().contains("journal"));
+    assertThat(LogCheck.awaitsReplay(log)).isTrue();
     assertThat(LogCheck.check(log).endOffset()).isEqualTo(first.acknowledged - 1);
     LogRepair.replayJournals(List.of(log));
     assertThat(LogCheck.check(log).endOffset()).isEqualTo(first.acknowledged);
+  }
+
+  @Test
+  void theOfflineCheckNamesAMissingJournal() throws Exception {
+    appendToAll();
+    logs.disk.losePower(KEEPS_NOTHING);
+    Files.move(journal, journal.resolveSibling("moved"));
+
+    assertThat(LogCheck.check(journal.resolveSibling("t-0")).findings())
+        .anyMatch(each -> each.description().contains("put it back before the next startup"));
   }
 
   private List<Path> journalFiles() {

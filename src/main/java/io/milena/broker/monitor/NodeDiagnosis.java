@@ -87,6 +87,16 @@ public final class NodeDiagnosis {
                 failure.remedy(),
                 failure.sinceMs()));
       }
+      if (failures.size() >= TaskFailures.LISTED_MAX) {
+        found.add(
+            finding(
+                Severity.WARNING,
+                node,
+                "may have more failures",
+                "Only its %d oldest ones are listed.".formatted(TaskFailures.LISTED_MAX),
+                "Resolve these, or see the node's log for the others.",
+                null));
+      }
     });
     return found;
   }

@@ -1,6 +1,7 @@
 package io.milena.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.broker.scrub.ScrubApi;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
@@ -9,6 +10,7 @@ import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.replication.actor.scrub.Losses;
 import io.milena.storage.scrub.LossAcceptance.Accepted;
+import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -20,8 +22,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.errors.RetriableException;
 
-/** Shows or accepts the losses of one partition, for {@code scrub --accept-loss}. */
-record LossReview(TopicPartition partition, Admin admin, Connection connection, Output output) {
+/** Shows or accepts the losses of a partition or a topic, for {@code scrub --accept-loss}. */
+final class LossReview {
 
   private static final Duration PAUSE = Duration.ofMillis(500);
 
@@ -33,41 +35,85 @@ record LossReview(TopicPartition partition, Admin admin, Connection connection, 
     T run() throws IOException;
   }
 
-  /** Prints the losses of the leader, and returns the exit code. */
+  private final String name;
+  private final String topic;
+  private final List<TopicPartition> partitions;
+  private final Admin admin;
+  private final Connection connection;
+  private final Output output;
+  private final ArrayNode json = Output.array();
+  private final List<String> lines = new ArrayList<>();
+
+  /** The replicas of the topic's partitions, which are read again before each retry. */
+  private List<TopicPartitionInfo> described;
+
+  /**
+   * @param name a partition such as {@code orders-2}, or else a topic
+   */
+  LossReview(String name, Admin admin, Connection connection, Output output) {
+    TopicPartition named = LogFiles.partitionOf(name);
+    this.name = name;
+    this.topic = named == null ? name : named.topic();
+    this.admin = admin;
+    this.connection = connection;
+    this.output = output;
+    this.described = describe();
+    this.partitions =
+        described.stream()
+            .map(each -> new TopicPartition(topic, each.partition()))
+            .filter(each -> named == null || each.equals(named))
+            .toList();
+    if (partitions.isEmpty()) {
+      throw new CliException(ExitCode.NOT_FOUND, "there is no partition " + name);
+    }
+  }
+
+  /** Prints the losses of the leaders, and returns the exit code. */
   int show() throws InterruptedException {
-    List<Losses.Loss> found =
-        retry(connection.timeout(), () -> review(leader(describe()), false)).found();
-    ArrayNode json = Output.array();
-    List<String> lines = new ArrayList<>();
-    for (Losses.Loss loss : found) {
-      json.addObject()
-          .put("from", loss.firstOffset())
-          .put("to", loss.nextOffset() - 1)
-          .put("cause", loss.description());
-      lines.add(
-          "%s cannot read offsets %d to %d: %s"
-              .formatted(partition, loss.firstOffset(), loss.nextOffset() - 1, loss.description()));
+    for (TopicPartition partition : partitions) {
+      for (Losses.Loss loss : reviewOnLeader(partition, false).found()) {
+        addRange(partition, loss.firstOffset(), loss.nextOffset()).put("cause", loss.description());
+        lines.add(
+            "%s cannot read offsets %d to %d: %s"
+                .formatted(
+                    partition, loss.firstOffset(), loss.nextOffset() - 1, loss.description()));
+      }
     }
     lines.add(
-        found.isEmpty()
+        json.isEmpty()
             ? noLoss()
             : "Add --execute to give up the records that no replica has. A transaction whose marker"
                 + " may be among them is then aborted in this partition. In an internal topic,"
                 + " groups, transactions and queues return to their preceding state.");
     output.either(String.join("\n", lines), json);
-    return found.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
+    return json.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
   }
 
-  /** Accepts the losses on the leader, waits for the other replicas, and returns the exit code. */
+  /** Accepts the losses on the leaders, waits for the other replicas, and returns the exit code. */
   int accept() throws InterruptedException {
-    Losses.Report report = retry(connection.timeout(), () -> review(leader(describe()), true));
-    ArrayNode json = Output.array();
-    List<String> lines = new ArrayList<>();
+    try {
+      for (TopicPartition partition : partitions) {
+        report(partition, reviewOnLeader(partition, true));
+      }
+      if (lines.isEmpty()) {
+        lines.add(noLoss());
+      }
+    } finally {
+      // What has been given up is reported even if a later partition fails.
+      if (!lines.isEmpty()) {
+        output.either(String.join("\n", lines), json);
+      }
+    }
+    for (TopicPartition partition : partitions) {
+      var _ = retry(partition, WORK_TIMEOUT, () -> requireRepaired(partition));
+    }
+    return ExitCode.OK;
+  }
+
+  private void report(TopicPartition partition, Losses.Report report) {
     for (Accepted each : report.accepted()) {
       ArrayNode aborted =
-          json.addObject()
-              .put("from", each.firstOffset())
-              .put("to", each.nextOffset() - 1)
+          addRange(partition, each.firstOffset(), each.nextOffset())
               .putArray("abortedTransactions");
       lines.add(
           "%s has given up offsets %d to %d."
@@ -79,59 +125,63 @@ record LossReview(TopicPartition partition, Admin admin, Connection connection, 
                 .formatted(offset));
       }
     }
-    if (lines.isEmpty()) {
-      lines.add(report.found().isEmpty() ? noLoss() : partition + " has given up no offsets.");
+    if (report.accepted().isEmpty() && !report.found().isEmpty()) {
+      lines.add(partition + " has given up no offsets.");
     }
-    output.either(String.join("\n", lines), json);
-    var _ = retry(WORK_TIMEOUT, this::requireRepaired);
-    return ExitCode.OK;
+  }
+
+  private ObjectNode addRange(TopicPartition partition, long firstOffset, long nextOffset) {
+    return json.addObject()
+        .put("partition", partition.partition())
+        .put("from", firstOffset)
+        .put("to", nextOffset - 1);
   }
 
   private String noLoss() {
-    return partition
-        + " has no known loss. 'bin/milena scrub --start --wait' verifies its records.";
+    return name + " has no known loss. 'bin/milena scrub --start --wait' verifies its records.";
+  }
+
+  private Losses.Report reviewOnLeader(TopicPartition partition, boolean accepts)
+      throws InterruptedException {
+    return retry(
+        partition, connection.timeout(), () -> review(partition, leader(partition), accepts));
   }
 
   /**
    * Makes each running replica repeat its repairs, which now find a valid copy. The leader goes
    * first, because the others copy from it.
    */
-  private boolean requireRepaired() throws IOException {
-    TopicPartitionInfo state = describe();
-    List<Node> nodes = new ArrayList<>(List.of(leader(state)));
-    state.replicas().stream()
+  private boolean requireRepaired(TopicPartition partition) throws IOException {
+    List<Node> nodes = new ArrayList<>(List.of(leader(partition)));
+    described.get(partition.partition()).replicas().stream()
         .filter(node -> !node.isEmpty() && !nodes.contains(node))
         .forEach(nodes::add);
     for (Node node : nodes) {
-      if (!review(node, false).found().isEmpty()) {
+      if (!review(partition, node, false).found().isEmpty()) {
         throw new IOException("the replica on node " + node.id() + " is not repaired yet");
       }
     }
     return true;
   }
 
-  private TopicPartitionInfo describe() {
-    String topic = partition.topic();
+  /** Returns the partitions of the topic, in the order of their numbers. */
+  private List<TopicPartitionInfo> describe() {
     return Failures.await(
             admin.describeTopics(List.of(topic)).topicNameValues().get(topic),
             "describe topic '" + topic + "'")
-        .partitions()
-        .stream()
-        .filter(each -> each.partition() == partition.partition())
-        .findFirst()
-        .orElseThrow(
-            () -> new CliException(ExitCode.NOT_FOUND, "there is no partition " + partition));
+        .partitions();
   }
 
-  private static Node leader(TopicPartitionInfo state) throws IOException {
-    Node leader = state.leader();
+  private Node leader(TopicPartition partition) throws IOException {
+    Node leader = described.get(partition.partition()).leader();
     if (leader == null || leader.isEmpty()) {
       throw new IOException("it has no leader, for which 'bin/milena cluster' shows the remedy");
     }
     return leader;
   }
 
-  private Losses.Report review(Node node, boolean accepts) throws IOException {
+  private Losses.Report review(TopicPartition partition, Node node, boolean accepts)
+      throws IOException {
     Losses.Report report =
         ScrubApi.RPC
             .call(
@@ -147,7 +197,8 @@ record LossReview(TopicPartition partition, Admin admin, Connection connection, 
     return report;
   }
 
-  private <T> T retry(Duration timeout, Attempt<T> attempt) throws InterruptedException {
+  private <T> T retry(TopicPartition partition, Duration timeout, Attempt<T> attempt)
+      throws InterruptedException {
     long startNanos = System.nanoTime();
     while (true) {
       try {
@@ -162,6 +213,7 @@ record LossReview(TopicPartition partition, Admin admin, Connection connection, 
         }
       }
       Thread.sleep(PAUSE);
+      described = describe();
     }
   }
 }

@@ -11,7 +11,6 @@ import io.milena.cli.Table;
 import io.milena.cli.TerminalPrompt;
 import io.milena.network.peer.PrivateClient;
 import io.milena.replication.actor.scrub.ScrubStatus;
-import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -26,7 +25,6 @@ import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.common.Node;
-import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,11 +70,11 @@ public final class ScrubCommand implements Callable<Integer> {
 
   @Option(
       names = "--accept-loss",
-      paramLabel = "TOPIC-PARTITION",
+      paramLabel = "TOPIC[-PARTITION]",
       description =
-          "Show the records of a partition that no replica can repair, and with --execute give them"
-              + " up on all replicas. Its readers then continue after them. A transaction whose"
-              + " marker may be among them is aborted in this partition.")
+          "Show the records of a topic or a partition that no replica can repair, and with"
+              + " --execute give them up on all replicas. Its readers then continue after them. A"
+              + " transaction whose marker may be among them is aborted in this partition.")
   private @Nullable String lossOf;
 
   @Option(names = "--execute", description = "Accept the loss. This cannot be undone.")
@@ -111,10 +109,6 @@ public final class ScrubCommand implements Callable<Integer> {
   }
 
   private int acceptLoss(String name) throws InterruptedException {
-    TopicPartition partition = LogFiles.partitionOf(name);
-    if (partition == null) {
-      throw CliException.usage("--accept-loss needs a partition such as orders-2, not " + name);
-    }
     if (start || waits || nodeId != null) {
       throw CliException.usage("--accept-loss cannot be combined with --start, --wait or --node");
     }
@@ -122,7 +116,7 @@ public final class ScrubCommand implements Callable<Integer> {
       prompt.confirm("Give up the lost records of %s? This cannot be undone.".formatted(name));
     }
     try (Admin admin = connection.admin()) {
-      LossReview review = new LossReview(partition, admin, connection, output);
+      LossReview review = new LossReview(name, admin, connection, output);
       return isExecuted ? review.accept() : review.show();
     }
   }

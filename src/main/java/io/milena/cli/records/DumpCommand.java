@@ -3,6 +3,7 @@ package io.milena.cli.records;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
+import io.milena.storage.check.LogCheck;
 import io.milena.storage.segment.LogFiles;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -95,6 +96,11 @@ public final class DumpCommand implements Callable<Integer> {
         new StoredBatches(files)
             .forEach((batch, isCommitted) -> print(partition, batch, isCommitted), output::warning);
     out.flush();
+    if (LogCheck.awaitsReplay(directory)) {
+      output.warning(
+          "the machine may have crashed, so the journal may have later records: start the node, or"
+              + " run 'bin/milena log repair' first");
+    }
     if (omitted > 0) {
       output.warning(
           "omitted %d record(s) of transactions that have no commit marker here: --uncommitted includes them"

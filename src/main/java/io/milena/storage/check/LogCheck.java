@@ -46,6 +46,7 @@ public final class LogCheck implements LogScan.Listener {
   private final Checkpoint.Entry checkpointed;
   private final boolean hasManifest;
   private final boolean awaitsReplay;
+  private final boolean lacksJournal;
   private final LogManifest manifest;
   private final List<Finding> findings = new ArrayList<>();
   private long batches;
@@ -66,6 +67,10 @@ public final class LogCheck implements LogScan.Listener {
     this.checkpointed = checkpoint.logs().getOrDefault(keyOf(found), Checkpoint.Entry.NONE);
     OpenState known = checkpoint.openState(keyOf(found), directory);
     this.awaitsReplay = known.mayHaveLostUnflushed() && Journal.mayHaveRecordsOf(directory, found);
+    this.lacksJournal =
+        known.mayHaveLostUnflushed()
+            && found.journalId() != LogManifest.NO_JOURNAL_ID
+            && !awaitsReplay;
     // The recovery point includes the records that only the journal has.
     this.state = awaitsReplay ? new OpenState(0, known.manifestNumber(), false) : known;
     ManifestStatus status =
@@ -87,6 +92,11 @@ public final class LogCheck implements LogScan.Listener {
     } catch (IOException e) {
       throw LogFailedException.of(directory, "checking it", e);
     }
+  }
+
+  /** Returns whether the journal may have records that the segments of a log lack. */
+  public static boolean awaitsReplay(Path directory) throws IOException {
+    return new LogCheck(directory.toAbsolutePath().normalize()).awaitsReplay;
   }
 
   private static Checkpoint.Key keyOf(LogManifest manifest) {
@@ -168,6 +178,11 @@ public final class LogCheck implements LogScan.Listener {
     scan.findings().forEach(this::add);
     if (awaitsReplay) {
       note("", "the journal may have later records: the next startup or 'log repair' adds them");
+    } else if (lacksJournal) {
+      note(
+          "",
+          "the directory 'journal' beside this log is missing, and may have had later records: put"
+              + " it back before the next startup");
     }
     long sizeBytes = 0;
     for (Map.Entry<Long, Path> file : files.entrySet()) {
@@ -222,7 +237,11 @@ public final class LogCheck implements LogScan.Listener {
           note(
               file,
               description
-                  + "; this data was never flushed: the next startup automatically truncates it");
+                  + (awaitsReplay
+                      ? "; the next startup restores this data from the journal, or truncates it if"
+                            + " it was never flushed"
+                      : "; this data was never flushed: the next startup automatically truncates"
+                            + " it"));
       case UNRECORDED, OVERLAPPING ->
           note(file, description + "; the next startup quarantines these records");
       case MISSING ->

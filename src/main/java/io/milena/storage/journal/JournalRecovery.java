@@ -81,6 +81,9 @@ final class JournalRecovery {
             directory,
             stored.fault());
       }
+      if (stored != null && !stored.entries().isEmpty()) {
+        LOG.info("Replaying the journal in {} into {} logs", directory, stored.entries().size());
+      }
     }
     isRead = true;
     return stored;

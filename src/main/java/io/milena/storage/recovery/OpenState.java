@@ -1,6 +1,7 @@
 package io.milena.storage.recovery;
 
 import io.milena.storage.journal.Replayed;
+import io.milena.storage.manifest.LogManifest;
 
 /**
  * The facts from outside its directory with which a log is opened. They decide what is verified and
@@ -48,6 +49,13 @@ public record OpenState(
         mayHaveLostUnflushed,
         maxUnrecordedEpoch,
         Replayed.NOTHING);
+  }
+
+  /** Returns whether the log's last records may have been in a part of the journal that is lost. */
+  public boolean mayLackJournaledEnd(LogManifest manifest) {
+    return replayed.mayLackEnd()
+        && mayHaveLostUnflushed
+        && manifest.journalId() != LogManifest.NO_JOURNAL_ID;
   }
 
   /** Returns this state with the result of a replay, which is more recent than any checkpoint. */

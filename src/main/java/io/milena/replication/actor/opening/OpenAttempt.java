@@ -148,6 +148,9 @@ final class OpenAttempt implements Runnable {
   private Outcome scan(LogDirectory directory, ReplayedManifest manifest) {
     OpenState expected =
         losses.openState(checkpoints(directory), directory.restore(handle.partition()));
+    if (expected.mayLackJournaledEnd(manifest.state())) {
+      context.corruptions().onJournalLoss(directory.path());
+    }
     losses.onReplayed(manifest);
     PartitionLog.Opened opened =
         PartitionLog.open(

@@ -19,6 +19,7 @@ import io.milena.storage.scrub.VerifiedBatches;
 import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -145,6 +146,16 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
             .formatted(replica.partition(), description),
         "The node's log shows whether they were repaired. Check the disk, and find out whether a"
             + " program changes its files. Then run `bin/milena scrub --start --wait`.");
+  }
+
+  /** Reports that logs of a directory may have lost their newest records with its journal. */
+  public void onJournalLoss(Path logDirectory) {
+    failures.foundLoss(
+        "The replay of the journal in " + logDirectory,
+        "a journal that is corrupt or missing after a machine crash",
+        "Other replicas repair the logs that used it. A sole replica has lost an unknown number of"
+            + " its newest records, and assigns their offsets again. Restart its consumers, and run"
+            + " `bin/milena scrub --accept-loss TOPIC`.");
   }
 
   @Override
