@@ -154,9 +154,9 @@ public record FlinkValues(PlanVersion version) implements Serializable {
       }
       case SqlType.Struct struct -> {
         List<@Nullable Object> fields = new ArrayList<>(struct.fields().size());
-        struct
-            .fields()
-            .forEach(field -> fields.add(field(field.type(), (RowData) value, fields.size())));
+        for (int i = 0; i < struct.fields().size(); i++) {
+          fields.add(field(struct.fields().get(i).type(), (RowData) value, i));
+        }
         yield fields;
       }
     };
@@ -180,30 +180,38 @@ public record FlinkValues(PlanVersion version) implements Serializable {
   /** Returns the leading fields of a row, one for each type. */
   public List<@Nullable Object> fromRow(List<SqlType> types, RowData row) {
     List<@Nullable Object> values = new ArrayList<>(types.size());
-    types.forEach(type -> values.add(field(type, row, values.size())));
+    for (int i = 0; i < types.size(); i++) {
+      values.add(field(types.get(i), row, i));
+    }
     return values;
   }
 
-  @Nullable Object field(SqlType type, RowData row, int i) {
+  /** Returns a copy of one field of a row. */
+  public @Nullable Object field(SqlType type, RowData row, int i) {
     if (row.isNullAt(i)) {
       return null;
     }
-    return fromFlink(
-        type,
-        switch (type) {
-          case Primitive.NULL, Primitive.BOOLEAN -> row.getBoolean(i);
-          case Primitive.INTEGER, Primitive.DATE -> row.getInt(i);
-          case Primitive.TIME -> hasNanos() ? (Object) row.getLong(i) : (Object) row.getInt(i);
-          case Primitive.BIGINT -> row.getLong(i);
-          case Primitive.DOUBLE -> row.getDouble(i);
-          case Primitive.STRING, Primitive.DECIMAL -> row.getString(i);
-          case Primitive.BYTES -> row.getBinary(i);
-          case Primitive.TIMESTAMP, Primitive.TIMESTAMPTZ -> row.getTimestamp(i, precision());
-          case SqlType.Decimal decimal -> row.getDecimal(i, decimal.precision(), decimal.scale());
-          case SqlType.ArrayOf _ -> row.getArray(i);
-          case SqlType.MapOf _ -> row.getMap(i);
-          case SqlType.Struct struct -> row.getRow(i, struct.fields().size());
-        });
+    // A switch that also names the primitives would compare the type with each of them in turn.
+    return switch (type) {
+      case Primitive primitive -> primitiveFromFlink(primitive, primitiveField(primitive, row, i));
+      case SqlType.Decimal d -> fromFlink(type, row.getDecimal(i, d.precision(), d.scale()));
+      case SqlType.ArrayOf _ -> fromFlink(type, row.getArray(i));
+      case SqlType.MapOf _ -> fromFlink(type, row.getMap(i));
+      case SqlType.Struct struct -> fromFlink(type, row.getRow(i, struct.fields().size()));
+    };
+  }
+
+  private Object primitiveField(Primitive type, RowData row, int i) {
+    return switch (type) {
+      case NULL, BOOLEAN -> row.getBoolean(i);
+      case INTEGER, DATE -> row.getInt(i);
+      case TIME -> hasNanos() ? (Object) row.getLong(i) : (Object) row.getInt(i);
+      case BIGINT -> row.getLong(i);
+      case DOUBLE -> row.getDouble(i);
+      case STRING, DECIMAL -> row.getString(i);
+      case BYTES -> row.getBinary(i);
+      case TIMESTAMP, TIMESTAMPTZ -> row.getTimestamp(i, precision());
+    };
   }
 
   private List<@Nullable Object> elements(SqlType type, ArrayData array) {
@@ -216,18 +224,24 @@ public record FlinkValues(PlanVersion version) implements Serializable {
 
   private Object element(SqlType type, ArrayData array, int i) {
     return switch (type) {
-      case Primitive.NULL, Primitive.BOOLEAN -> array.getBoolean(i);
-      case Primitive.INTEGER, Primitive.DATE -> array.getInt(i);
-      case Primitive.TIME -> hasNanos() ? (Object) array.getLong(i) : (Object) array.getInt(i);
-      case Primitive.BIGINT -> array.getLong(i);
-      case Primitive.DOUBLE -> array.getDouble(i);
-      case Primitive.STRING, Primitive.DECIMAL -> array.getString(i);
-      case Primitive.BYTES -> array.getBinary(i);
-      case Primitive.TIMESTAMP, Primitive.TIMESTAMPTZ -> array.getTimestamp(i, precision());
+      case Primitive primitive -> primitiveElement(primitive, array, i);
       case SqlType.Decimal decimal -> array.getDecimal(i, decimal.precision(), decimal.scale());
       case SqlType.ArrayOf _ -> array.getArray(i);
       case SqlType.MapOf _ -> array.getMap(i);
       case SqlType.Struct struct -> array.getRow(i, struct.fields().size());
+    };
+  }
+
+  private Object primitiveElement(Primitive type, ArrayData array, int i) {
+    return switch (type) {
+      case NULL, BOOLEAN -> array.getBoolean(i);
+      case INTEGER, DATE -> array.getInt(i);
+      case TIME -> hasNanos() ? (Object) array.getLong(i) : (Object) array.getInt(i);
+      case BIGINT -> array.getLong(i);
+      case DOUBLE -> array.getDouble(i);
+      case STRING, DECIMAL -> array.getString(i);
+      case BYTES -> array.getBinary(i);
+      case TIMESTAMP, TIMESTAMPTZ -> array.getTimestamp(i, precision());
     };
   }
 }

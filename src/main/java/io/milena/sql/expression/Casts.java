@@ -246,6 +246,8 @@ public final class Casts {
       @Nullable Object value, SqlType from, SqlType to, boolean exact) {
     if (value == null || from.equals(to)) {
       return value;
+    } else if (to.isNumeric()) {
+      return toNumber(value, to, exact);
     }
     return switch (to) {
       case ArrayOf array ->
@@ -258,16 +260,13 @@ public final class Casts {
       case Primitive.STRING -> Values.text(from, value);
       case Primitive.BOOLEAN ->
           exact ? parseBoolean((String) value) : "true".equalsIgnoreCase((String) value);
-      case Primitive.TIMESTAMP, Primitive.TIMESTAMPTZ -> toInstant(value);
+
       case Primitive.DATE -> LocalDate.ofInstant(toInstant(value), ZoneOffset.UTC);
       case Primitive.TIME ->
           value instanceof String text
               ? LocalTime.parse(text.strip())
               : LocalTime.ofInstant((Instant) value, ZoneOffset.UTC);
-      case Primitive.DECIMAL -> Decimal.normalized(toDecimal(value));
-      case Primitive.DOUBLE ->
-          value instanceof Number number ? number.doubleValue() : parseDouble((String) value);
-      default -> toExactNumber(value, to, exact);
+      default -> toInstant(value);
     };
   }
 
@@ -290,8 +289,12 @@ public final class Casts {
     return result;
   }
 
-  private static Object toExactNumber(Object value, SqlType to, boolean exact) {
-    if (value instanceof Integer number && to == Primitive.BIGINT) {
+  private static Object toNumber(Object value, SqlType to, boolean exact) {
+    if (to == Primitive.DOUBLE) {
+      return value instanceof Number number ? number.doubleValue() : parseDouble((String) value);
+    } else if (to == Primitive.DECIMAL) {
+      return Decimal.normalized(toDecimal(value));
+    } else if (value instanceof Integer number && to == Primitive.BIGINT) {
       return number.longValue();
     }
     BigDecimal number = toDecimal(value);
@@ -307,6 +310,9 @@ public final class Casts {
 
   /** Converts a number, or the text of one, without rounding. */
   public static BigDecimal toDecimal(Object value) {
+    if (value instanceof Long || value instanceof Integer) {
+      return BigDecimal.valueOf(((Number) value).longValue());
+    }
     BigDecimal number;
     try {
       number =

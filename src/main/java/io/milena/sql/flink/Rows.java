@@ -29,6 +29,20 @@ record Rows(FlinkValues flink, List<SqlType> types) implements Serializable {
     return flink.fromRow(types, row);
   }
 
+  /** Returns the values that a row has after passing through Flink, such as 0.0 for -0.0. */
+  List<@Nullable Object> normalized(List<?> values) {
+    return fromFlink(toFlink(values, 0));
+  }
+
+  @Nullable Object field(RowData row, int index) {
+    return flink.field(types.get(index), row, index);
+  }
+
+  /** Sets a field of a row to a copy of that field of another one. */
+  void copyField(RowData source, int index, GenericRowData target) {
+    target.setField(index, flink.toFlink(types.get(index), field(source, index)));
+  }
+
   /** Returns the schema of a sink with these types. Its columns are matched by position. */
   Schema sinkSchema() {
     Schema.Builder schema = Schema.newBuilder();

@@ -2,9 +2,9 @@ package io.milena.sql.flink;
 
 import static java.util.Objects.requireNonNull;
 
-import io.milena.sql.format.RowCodec;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.state.UpdateBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.flink.streaming.api.operators.AbstractStreamOperator;
 import org.apache.flink.streaming.api.operators.OneInputStreamOperator;
@@ -33,7 +33,7 @@ final class UpdateMerger extends AbstractStreamOperator<RowData>
 
   @Override
   public void open() {
-    buffer = new UpdateBuffer<>(buffering.policy(), this::emit);
+    buffer = new UpdateBuffer<>(buffering.policy(), this::copy, this::emit);
   }
 
   private void emit(StreamRecord<RowData> change) {
@@ -44,14 +44,27 @@ final class UpdateMerger extends AbstractStreamOperator<RowData>
 
   @Override
   public void processElement(StreamRecord<RowData> element) {
-    List<@Nullable Object> values = rows.fromFlink(element.getValue());
-    boolean isRetraction = isRetraction(element.getValue());
-    GenericRowData copy = rows.toFlink(values, 0);
-    copy.setRowKind(isRetraction ? RowKind.DELETE : RowKind.UPDATE_AFTER);
-    requireNonNull(buffer)
-        .add(
-            RowCodec.select(values, key), element.copy(copy), element.getTimestamp(), isRetraction);
+    RowData row = element.getValue();
+    List<@Nullable Object> identity = new ArrayList<>(key.length);
+    for (int index : key) {
+      identity.add(rows.field(row, index));
+    }
+    requireNonNull(buffer).add(identity, element, element.getTimestamp(), isRetraction(row));
     startTimer();
+  }
+
+  /** The sinks read only the key of a deletion, and its last column, which has its time. */
+  private StreamRecord<RowData> copy(StreamRecord<RowData> change) {
+    RowData row = change.getValue();
+    if (!isRetraction(row)) {
+      return change.copy(rows.toFlink(rows.fromFlink(row), 0));
+    }
+    GenericRowData deletion = new GenericRowData(RowKind.DELETE, rows.types().size());
+    for (int index : key) {
+      rows.copyField(row, index, deletion);
+    }
+    rows.copyField(row, deletion.getArity() - 1, deletion);
+    return change.copy(deletion);
   }
 
   static boolean isRetraction(RowData row) {

@@ -40,6 +40,7 @@ final class StructuredCodec implements FieldsCodec {
   private final Layout layout;
   private final SchemaLookup schemas;
   private final JsonReader json;
+  private final JsonWriter jsonWriter;
   private final TypedWriter writer;
   private final ConnectJson envelopes = new ConnectJson();
   private final Map<Writer, Function<byte[], @Nullable Object>> readers = new HashMap<>();
@@ -51,6 +52,7 @@ final class StructuredCodec implements FieldsCodec {
     this.layout = layout;
     this.schemas = schemas;
     this.json = new JsonReader(layout.outerType(), layout.columnDepth());
+    this.jsonWriter = new JsonWriter(layout.type());
     this.writer = new TypedWriter(layout, schemas);
   }
 
@@ -250,9 +252,7 @@ final class StructuredCodec implements FieldsCodec {
     if (value == null) {
       return null;
     }
-    return layout.format().hasSchema()
-        ? writer.write(value)
-        : Utils.utf8(JsonValues.toText(JsonValues.toJson(value, layout.type(), JsonStyle.RECORD)));
+    return layout.format().hasSchema() ? writer.write(value) : jsonWriter.write(value);
   }
 
   @Override

@@ -8,7 +8,6 @@ import java.math.RoundingMode;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BinaryOperator;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +42,9 @@ record ExactStatistic(Kind kind, SqlType resultType) implements Aggregator.Retra
   private static final int YY = 5;
   private static final int XY = 6;
 
+  /** A double holds every integer with this many digits. */
+  private static final int EXACT_DIGITS = 15;
+
   private static final MathContext PRECISION = MathContext.DECIMAL128;
 
   @Override
@@ -68,9 +70,9 @@ record ExactStatistic(Kind kind, SqlType resultType) implements Aggregator.Retra
   private Object combine(
       @Nullable Object state, BigDecimal[] terms, BinaryOperator<BigDecimal> operation) {
     BigDecimal[] sums = sums(state);
-    return IntStream.range(0, sums.length)
-        .mapToObj(i -> operation.apply(sums[i], terms[i]).toString())
-        .toList();
+    String[] texts = new String[sums.length];
+    Arrays.setAll(texts, i -> operation.apply(sums[i], terms[i]).toString());
+    return Arrays.asList(texts);
   }
 
   private BigDecimal[] sums(@Nullable Object state) {
@@ -90,6 +92,9 @@ record ExactStatistic(Kind kind, SqlType resultType) implements Aggregator.Retra
       terms[NON_FINITE] = BigDecimal.ONE;
       return terms;
     }
+    if (kind.sums <= XX) {
+      return new BigDecimal[] {BigDecimal.ZERO, BigDecimal.ONE, x};
+    }
     return new BigDecimal[] {
       BigDecimal.ZERO, BigDecimal.ONE, x, x.multiply(x), y, y.multiply(y), x.multiply(y)
     };
@@ -105,7 +110,12 @@ record ExactStatistic(Kind kind, SqlType resultType) implements Aggregator.Retra
   @Override
   public @Nullable Object result(@Nullable Object state) {
     BigDecimal[] sums = sums(state);
-    BigDecimal value = sums[NON_FINITE].signum() == 0 ? value(sums) : null;
+    if (sums[NON_FINITE].signum() != 0) {
+      return null;
+    } else if (kind == Kind.MEAN && isExactDouble(sums[X]) && sums[COUNT].signum() > 0) {
+      return sums[X].doubleValue() / sums[COUNT].doubleValue(); // This also rounds only once.
+    }
+    BigDecimal value = value(sums);
     if (value == null) {
       return null;
     }
@@ -115,6 +125,10 @@ record ExactStatistic(Kind kind, SqlType resultType) implements Aggregator.Retra
       return scaled.precision() <= decimal.precision() ? scaled : null;
     }
     return Double.isFinite(value.doubleValue()) ? value.doubleValue() : null;
+  }
+
+  private static boolean isExactDouble(BigDecimal number) {
+    return number.scale() == 0 && number.precision() <= EXACT_DIGITS;
   }
 
   private @Nullable BigDecimal value(BigDecimal[] sums) {

@@ -27,6 +27,8 @@ import java.util.function.UnaryOperator;
 
 /** The functions on dates and times. The time zone is UTC unless a call specifies one. */
 final class TimeFunctions {
+  private static final ZoneId UTC = ZoneId.of("UTC");
+
   private TimeFunctions() {}
 
   static List<SqlFunction> all() {
@@ -237,7 +239,7 @@ final class TimeFunctions {
   }
 
   static ZoneId zone(String name) {
-    return ZoneId.of(name, ZoneId.SHORT_IDS);
+    return name.equals("UTC") ? UTC : ZoneId.of(name, ZoneId.SHORT_IDS);
   }
 
   private static long millis(Arguments a, int sign) {

@@ -57,7 +57,10 @@ public final class TimePatterns {
    * @throws IllegalArgumentException if the pattern is invalid
    */
   public static DateTimeFormatter formatter(String pattern) {
-    if (CACHE.size() >= MAX_CACHED) {
+    DateTimeFormatter cached = CACHE.get(pattern);
+    if (cached != null) {
+      return cached;
+    } else if (CACHE.size() >= MAX_CACHED) {
       CACHE.clear();
     }
     return CACHE.computeIfAbsent(

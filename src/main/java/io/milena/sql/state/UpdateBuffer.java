@@ -3,6 +3,7 @@ package io.milena.sql.state;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Turns a changelog into upserts and deletes. Flink expresses an update as a retraction and a new
@@ -31,18 +32,24 @@ public final class UpdateBuffer<T> {
   private record Change<T>(T row, long cause, boolean isRetraction) {}
 
   private final Policy policy;
+  private final UnaryOperator<T> copier;
   private final Consumer<T> output;
   private final SequencedMap<Object, Change<T>> held = new LinkedHashMap<>();
   private boolean isLastRecent;
 
-  /** Creates a buffer that emits changes in the order of the last change of each key. */
-  public UpdateBuffer(Policy policy, Consumer<T> output) {
+  /**
+   * Creates a buffer that emits changes in the order of the last change of each key.
+   *
+   * @param copier copies a row that is held back, so that the caller can reuse it
+   */
+  public UpdateBuffer(Policy policy, UnaryOperator<T> copier, Consumer<T> output) {
+    this.copier = copier;
     this.policy = policy;
     this.output = output;
   }
 
   /**
-   * Adds a change. The buffer can keep the row, which must therefore not be reused.
+   * Adds a change.
    *
    * @param cause the timestamp of the record that has caused the change
    */
@@ -55,7 +62,7 @@ public final class UpdateBuffer<T> {
     emitUntil(policy == Policy.RETRACTION ? 0 : CHANGES_MAX - 1);
     if (isRetraction || policy == Policy.ALL || (replaces && policy == Policy.REPLACEMENTS)) {
       isLastRecent = true;
-      held.put(key, new Change<>(row, cause, isRetraction));
+      held.put(key, new Change<>(copier.apply(row), cause, isRetraction));
     } else {
       output.accept(row);
     }

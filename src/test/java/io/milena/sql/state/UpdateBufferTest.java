@@ -28,7 +28,7 @@ class UpdateBufferTest {
   void emitsTheChangesThatItsPolicyKeeps(
       UpdateBuffer.Policy policy, String input, String expected) {
     List<String> output = new ArrayList<>();
-    UpdateBuffer<String> buffer = new UpdateBuffer<>(policy, output::add);
+    UpdateBuffer<String> buffer = new UpdateBuffer<>(policy, row -> row, output::add);
     for (String change : input.split(" ")) {
       if (change.equals("|")) {
         buffer.onPeriodEnd();
@@ -48,7 +48,8 @@ class UpdateBufferTest {
   @Test
   void aFullCacheEmitsItsOldestChange() {
     List<Integer> output = new ArrayList<>();
-    UpdateBuffer<Integer> buffer = new UpdateBuffer<>(UpdateBuffer.Policy.ALL, output::add);
+    UpdateBuffer<Integer> buffer =
+        new UpdateBuffer<>(UpdateBuffer.Policy.ALL, row -> row, output::add);
     IntStream.rangeClosed(0, 10_000).forEach(key -> buffer.add(key, key, 0, false));
 
     assertThat(output).containsExactly(0);
