@@ -36,6 +36,8 @@ public final class JobPlanner {
 
   private static final String OUTPUT = "$output";
 
+  private static volatile boolean hasPlanned;
+
   private final Translation translation;
   private final JobContext context;
   private final StreamExecutionEnvironment environment;
@@ -50,6 +52,9 @@ public final class JobPlanner {
     Map<String, String> settings = settings(isBatch);
     settings.putAll(ErasingStateBackend.settings(translation));
     settings.putAll(overrides);
+    if (!isBatch) {
+      CachingStateBackend.install(settings);
+    }
     Configuration configuration = Configuration.fromMap(settings);
     environment = new StreamExecutionEnvironment(configuration);
     tables =
@@ -93,6 +98,11 @@ public final class JobPlanner {
       // State on the heap would let one query exhaust the memory of all.
       settings.put("state.backend.type", "rocksdb");
       settings.put("state.backend.rocksdb.memory.managed", "false");
+      // Each checkpoint adds a small file, which a read would search and a compaction soon
+      // rewrites.
+      settings.put("state.backend.rocksdb.use-bloom-filter", "true");
+      settings.put(
+          "state.backend.rocksdb.compression.per.level", "NO_COMPRESSION;SNAPPY_COMPRESSION");
     }
     return settings;
   }
@@ -153,7 +163,15 @@ public final class JobPlanner {
 
   private static <T> T checked(Supplier<T> planning) {
     try {
-      return planning.get();
+      if (hasPlanned) {
+        return planning.get();
+      }
+      // Calcite's classes initialize each other, so two threads that load them could deadlock.
+      synchronized (JobPlanner.class) {
+        T result = planning.get();
+        hasPlanned = true;
+        return result;
+      }
     } catch (TableException | ValidationException | SqlParserException rejected) {
       throw new StatementException(
           "Flink cannot run this query: " + StatementException.describe(rejected), rejected);

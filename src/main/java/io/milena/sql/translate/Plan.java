@@ -365,7 +365,14 @@ final class Plan {
 
   String aggregateCall(Aggregator aggregator, Slot input) {
     String flinkCall = aggregator.flinkCall();
-    return flinkCall != null ? flinkCall.replace("%s", sql(input)) : routineCall(aggregator, input);
+    if (flinkCall == null) {
+      return routineCall(aggregator, input);
+    }
+    // Flink would keep a state for the distinct value NULL, although it does not count it.
+    boolean skipsNull =
+        aggregator instanceof Aggregator.Distinct && isContinuous() && version != PlanVersion.V2;
+    return (flinkCall + (skipsNull ? " FILTER (WHERE %s IS NOT NULL)" : ""))
+        .replace("%s", sql(input));
   }
 
   /** Returns the call of an aggregator itself, even if Flink has an equivalent function. */
