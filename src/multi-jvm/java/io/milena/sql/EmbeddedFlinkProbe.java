@@ -4,6 +4,7 @@ import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.recovery.SyncingFileSystem;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
+import java.util.concurrent.Future;
 import org.apache.flink.core.fs.FileSystem;
 import org.apache.flink.runtime.minicluster.MiniCluster;
 
@@ -24,12 +25,13 @@ final class EmbeddedFlinkProbe {
 
   private static void run(Path directory) throws Exception {
     EmbeddedFlink flink = EmbeddedFlink.start(directory.resolve("flink.jks"), directory);
+    flink.awaitStart();
     if (!(FileSystem.getUnguardedFileSystem(directory.toUri()) instanceof SyncingFileSystem)) {
       throw new AssertionError("Flink does not sync its checkpoints");
     }
-    Field field = EmbeddedFlink.class.getDeclaredField("cluster");
+    Field field = EmbeddedFlink.class.getDeclaredField("started");
     field.setAccessible(true);
-    MiniCluster cluster = (MiniCluster) field.get(flink);
+    MiniCluster cluster = (MiniCluster) ((Future<?>) field.get(flink)).get();
 
     cluster.terminateTaskManager(0).get();
     while (freeSlots(cluster) > 0) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Follows the first steps of the guide, from the download of Flink to a crash of the server. The
- * tests share one server, which the first one starts and the last one stops.
+ * tests share one server, which the first one starts.
  */
 @Tag("extended")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -144,6 +144,27 @@ class SqlCommandIT {
 
     assertThat(server.supervisor().or(server::process)).isEmpty();
     assertThat(server.command(3, "sql status")).contains("no SQL server is running");
+  }
+
+  /** With the startup cache that it has now, the server accepts statements before Flink runs. */
+  @Test
+  @Order(6)
+  void queriesWithAndWithoutFlinkWorkDirectlyAfterAStart() throws Exception {
+    server.produce("orders", null, "{\"customer\":\"bo\",\"amount\":5}");
+
+    String output =
+        server.command(
+            0,
+            "sql --output json --execute",
+            """
+            SELECT amount FROM orders WHERE amount = 5;
+            SELECT COUNT(*) AS n FROM orders;
+            SELECT total FROM totals WHERE total = 9 EMIT CHANGES LIMIT 1\
+            """);
+
+    assertThat(output)
+        .contains("starting the SQL server", "{\"amount\":5}", "{\"N\":4}", "{\"TOTAL\":9}");
+    assertThat(server.command(0, "sql stop")).contains("stopped");
   }
 
   private static PseudoTerminal prompt() throws IOException {

@@ -75,6 +75,12 @@ public final class ServiceJava {
     }
   }
 
+  /** Returns whether a service has written a startup cache since Milena was installed or built. */
+  public static boolean hasStartupCache(ServiceDirectory directory) {
+    return startupCache(directory).toFile().lastModified()
+        > Installation.classes().toFile().lastModified();
+  }
+
   static Path startupCache(ServiceDirectory directory) {
     return directory.path().resolve("classes.jsa");
   }

@@ -71,8 +71,15 @@ final class LocalServer {
    */
   boolean start(LocalService.Mode mode, Map<String, String> settings, Output output)
       throws IOException, InterruptedException {
+    return start(mode, settings, output, false);
+  }
+
+  private boolean start(
+      LocalService.Mode mode, Map<String, String> settings, Output output, boolean isAwaited)
+      throws IOException, InterruptedException {
     prepareDirectory();
-    List<String> command = ServerJava.command(ServerJava.install(output::note), directory());
+    List<String> command =
+        ServerJava.command(ServerJava.install(output::note), directory(), isAwaited);
     if (mode != LocalService.Mode.FOREGROUND) {
       output.note("starting the SQL server ('bin/milena sql stop' stops it) ...");
     }
@@ -135,7 +142,7 @@ final class LocalServer {
     requireCluster(connection);
     LocalService service = service();
     if (!service.isActive()) {
-      var _ = start(LocalService.Mode.SUPERVISED, previous.orElse(caller), output);
+      var _ = start(LocalService.Mode.SUPERVISED, previous.orElse(caller), output, true);
     } else if (!service.isReady()) {
       output.note("waiting for the SQL server to start ...");
     }

@@ -99,10 +99,19 @@ final class ServerJava {
     }
   }
 
-  /** Returns the command line of a server that uses the libraries in a directory. */
-  static List<String> command(Path libraries, ServerDirectory directory) throws IOException {
+  /**
+   * Returns the command line of a server that uses the libraries in a directory.
+   *
+   * @param isAwaited whether a statement is waiting. The server then accepts it before Flink has
+   *     started, unless it has yet to load Flink's classes for its startup cache.
+   */
+  static List<String> command(Path libraries, ServerDirectory directory, boolean isAwaited)
+      throws IOException {
     List<String> flags = new ArrayList<>(List.of("-Djava.io.tmpdir=" + directory.temporary()));
     flags.add("-Dmilena.sql.job.jars=" + jobJars(libraries));
+    if (isAwaited && ServiceJava.hasStartupCache(directory)) {
+      flags.add("-D" + ServerDirectory.EARLY_START + "=true");
+    }
     flags.addAll(ServiceJava.flags(directory, "MILENA_SQL_OPTS"));
     // By default, glibc keeps freed memory in an arena for each of Flink's many threads.
     List<String> command = new ArrayList<>(List.of("env", "MALLOC_ARENA_MAX=2"));

@@ -25,6 +25,9 @@ public record ServerDirectory(Path path) implements ServiceDirectory {
   /** The setting with the S3-compatible server of that place. */
   public static final String CHECKPOINTS_ENDPOINT = "checkpoints.endpoint";
 
+  /** The system property with which a server accepts statements while Flink is still starting. */
+  public static final String EARLY_START = "milena.sql.start.early";
+
   /**
    * The address of a running server, and the secret that authenticates its operator.
    *

@@ -6,6 +6,7 @@ import io.milena.sql.flink.FlinkCluster;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.PlannedJob;
 import io.milena.sql.flink.RunningJob;
+import io.milena.sql.flink.StreamScan;
 import io.milena.sql.kafka.Credentials;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.recovery.Checkpoints;
@@ -21,9 +22,11 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceConfigurationError;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -74,22 +77,52 @@ public final class EmbeddedFlink implements FlinkCluster, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(EmbeddedFlink.class);
 
-  private final ForgetfulCluster cluster;
-  private final Set<EmbeddedJob> jobs = ConcurrentHashMap.newKeySet();
+  private final CompletableFuture<ForgetfulCluster> started = new CompletableFuture<>();
+  private final Set<LocalJob> jobs = ConcurrentHashMap.newKeySet();
   private final AtomicLong endedJobs = new AtomicLong();
   private final AtomicInteger freeSlots = new AtomicInteger(SHARED_SLOTS);
 
-  private EmbeddedFlink(ForgetfulCluster cluster) {
-    this.cluster = cluster;
-  }
+  private EmbeddedFlink() {}
 
   /**
-   * Starts the cluster.
+   * Starts the cluster in the background. The methods that need it wait for it, and report a
+   * failure.
    *
    * @param keyStore the file with the TLS key, which is created if it is missing
    * @param temporary the directory for spilled data and for RocksDB's working files
    */
-  public static EmbeddedFlink start(Path keyStore, Path temporary) throws Exception {
+  public static EmbeddedFlink start(Path keyStore, Path temporary) {
+    EmbeddedFlink flink = new EmbeddedFlink();
+    Thread.ofPlatform()
+        .name("sql-flink-start")
+        .start(() -> {
+          try {
+            flink.started.complete(startCluster(keyStore, temporary));
+          } catch (Exception
+              | LinkageError
+              | ServiceConfigurationError
+              | OutOfMemoryError failure) {
+            flink.started.completeExceptionally(failure);
+          }
+        });
+    HeapWatchdog.start(flink.jobs);
+    return flink;
+  }
+
+  /**
+   * Waits until the cluster has started.
+   *
+   * @throws StatementException if it cannot start
+   */
+  public void awaitStart() {
+    var _ = cluster();
+  }
+
+  private ForgetfulCluster cluster() {
+    return StatementException.await(started, "start Flink");
+  }
+
+  private static ForgetfulCluster startCluster(Path keyStore, Path temporary) throws Exception {
     if (!Files.exists(keyStore)) {
       createKeyStore(keyStore);
     }
@@ -102,15 +135,14 @@ public final class EmbeddedFlink implements FlinkCluster, AutoCloseable {
                 .setCommonBindAddress(LOOPBACK)
                 .build());
     cluster.start();
-    EmbeddedFlink flink = new EmbeddedFlink(cluster);
-    flink.awaitTaskManager();
-    HeapWatchdog.start(flink.jobs);
-    return flink;
+    awaitTaskManager(cluster);
+    return cluster;
   }
 
-  private void awaitTaskManager() throws IOException, InterruptedException {
+  private static void awaitTaskManager(ForgetfulCluster cluster)
+      throws IOException, InterruptedException {
     long deadlineNanos = System.nanoTime() + START_TIMEOUT.toNanos();
-    while (!hasTaskManager()) {
+    while (!hasTaskManager(cluster)) {
       if (System.nanoTime() - deadlineNanos > 0) {
         throw new IOException("Flink's TaskManager has not started");
       }
@@ -145,6 +177,7 @@ public final class EmbeddedFlink implements FlinkCluster, AutoCloseable {
     }
     settings.put("io.tmp.dirs", temporary.toString());
     settings.put("web.tmpdir", temporary.toString());
+    settings.put("taskmanager.memory.task.heap.size", Runtime.getRuntime().maxMemory() + "b");
     settings.put("taskmanager.memory.managed.size", SLOTS * MANAGED_MEGABYTES_PER_SLOT + "m");
     settings.put("taskmanager.memory.network.min", NETWORK_MEMORY);
     settings.put("taskmanager.memory.network.max", NETWORK_MEMORY);
@@ -194,15 +227,31 @@ public final class EmbeddedFlink implements FlinkCluster, AutoCloseable {
   /** The job ends only after Flink has stopped changing its directory. */
   @Override
   public RunningJob submitPersistent(PlannedJob job, Supplier<Credentials.Token> tokens) {
-    return submit(job, cluster.cleanupOf(job.graph().getJobID()));
+    return submit(job, cluster().cleanupOf(job.graph().getJobID()));
   }
 
   /** Submits a job that has no checkpoints. */
-  public RunningJob submit(PlannedJob job) {
+  public LocalJob submit(PlannedJob job) {
     return submit(job, CompletableFuture.completedFuture(null));
   }
 
-  private RunningJob submit(PlannedJob job, CompletableFuture<Void> cleanup) {
+  /** Starts a query that needs no Flink. The heap limits it like a job. */
+  public LocalJob scan(StreamScan scan) {
+    ScanJob job = new ScanJob(scan);
+    scan.context().register();
+    jobs.add(job);
+    var _ =
+        job.end()
+            .thenRun(() -> {
+              jobs.remove(job);
+              scan.context().unregister();
+            });
+    job.start();
+    return job;
+  }
+
+  private EmbeddedJob submit(PlannedJob job, CompletableFuture<Void> cleanup) {
+    ForgetfulCluster cluster = cluster();
     JobContext context = job.context();
     context.register();
     try {
@@ -247,11 +296,15 @@ public final class EmbeddedFlink implements FlinkCluster, AutoCloseable {
    * @return whether jobs can run; if not, the process must be restarted
    */
   public boolean repair() {
+    if (started.state() != Future.State.SUCCESS) {
+      return !started.isDone();
+    }
+    ForgetfulCluster cluster = cluster();
     try {
-      if (!hasTaskManager()) {
+      if (!hasTaskManager(cluster)) {
         LOG.error("Flink's TaskManager has stopped after a fatal error. Starting another one.");
         cluster.startTaskManager();
-        awaitTaskManager();
+        awaitTaskManager(cluster);
       }
       return true;
     } catch (Exception failure) {
@@ -261,7 +314,7 @@ public final class EmbeddedFlink implements FlinkCluster, AutoCloseable {
     }
   }
 
-  private boolean hasTaskManager() {
+  private static boolean hasTaskManager(ForgetfulCluster cluster) {
     return StatementException.await(cluster.getResourceOverview(), "query Flink")
             .getNumberTaskManagers()
         > 0;
@@ -269,6 +322,6 @@ public final class EmbeddedFlink implements FlinkCluster, AutoCloseable {
 
   @Override
   public void close() {
-    var _ = StatementException.await(cluster.closeAsync(), "stop Flink");
+    var _ = StatementException.await(cluster().closeAsync(), "stop Flink");
   }
 }

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A job in the server's process. */
-final class EmbeddedJob implements RunningJob {
+final class EmbeddedJob implements RunningJob, LocalJob {
 
   private static final Logger LOG = LoggerFactory.getLogger(EmbeddedJob.class);
   private static final int CLEANUP_TIMEOUT_SECONDS = 25;
@@ -71,12 +71,13 @@ final class EmbeddedJob implements RunningJob {
                     .map(cause -> cause.deserializeError(EmbeddedJob.class.getClassLoader())));
   }
 
-  JobContext context() {
+  @Override
+  public JobContext context() {
     return context;
   }
 
-  /** Cancels the job, which then counts as failed. */
-  void abort(Throwable reason) {
+  @Override
+  public void abort(Throwable reason) {
     abortReason = reason;
     cancel();
   }

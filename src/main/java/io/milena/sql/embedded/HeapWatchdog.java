@@ -34,7 +34,7 @@ final class HeapWatchdog {
 
   private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(30);
 
-  private final Collection<EmbeddedJob> jobs;
+  private final Collection<LocalJob> jobs;
   private final Semaphore alarms = new Semaphore(0);
 
   /** Only the pool of long-lived objects supports a usage threshold. */
@@ -45,12 +45,12 @@ final class HeapWatchdog {
               pool -> pool.isCollectionUsageThresholdSupported() && pool.getUsage().getMax() > 0)
           .toList();
 
-  private HeapWatchdog(Collection<EmbeddedJob> jobs) {
+  private HeapWatchdog(Collection<LocalJob> jobs) {
     this.jobs = jobs;
   }
 
   /** Watches a thread-safe collection of jobs until the process exits. */
-  static void start(Collection<EmbeddedJob> jobs) {
+  static void start(Collection<LocalJob> jobs) {
     Thread.ofPlatform()
         .name("sql-heap-watchdog")
         .daemon()
@@ -75,7 +75,7 @@ final class HeapWatchdog {
   }
 
   private void relieve() throws InterruptedException {
-    EmbeddedJob culprit = mostActive();
+    LocalJob culprit = mostActive();
     if (culprit != null && remainsFull()) {
       culprit.abort(new StatementException(StatementException.OUT_OF_MEMORY));
       var _ =
@@ -102,22 +102,22 @@ final class HeapWatchdog {
         .anyMatch(pool -> pool.getUsage().getUsed() >= pool.getCollectionUsageThreshold());
   }
 
-  private @Nullable EmbeddedJob mostActive() throws InterruptedException {
-    Map<EmbeddedJob, Long> allocated = new HashMap<>();
+  private @Nullable LocalJob mostActive() throws InterruptedException {
+    Map<LocalJob, Long> allocated = new HashMap<>();
     jobs.forEach(job -> allocated.put(job, allocatedBytes(job)));
     Thread.sleep(SAMPLE_TIME);
     allocated.replaceAll((job, before) -> allocatedBytes(job) - before);
     return allocated.entrySet().stream()
         .filter(job -> job.getValue() >= ACTIVE_BYTES_MIN)
         .max(
-            Comparator.<Map.Entry<EmbeddedJob, Long>, Boolean>comparing(
+            Comparator.<Map.Entry<LocalJob, Long>, Boolean>comparing(
                     job -> !job.getKey().context().isPersistent())
                 .thenComparing(Map.Entry::getValue))
         .map(Map.Entry::getKey)
         .orElse(null);
   }
 
-  private static long allocatedBytes(EmbeddedJob job) {
+  private static long allocatedBytes(LocalJob job) {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     return job.context().threadIds().stream()
         .mapToLong(id -> Math.max(0, threads.getThreadAllocatedBytes(id)))

@@ -2,11 +2,12 @@ package io.milena.sql.engine;
 
 import io.milena.common.budget.SharedBudget;
 import io.milena.sql.embedded.EmbeddedFlink;
+import io.milena.sql.embedded.LocalJob;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.JobPlanner;
 import io.milena.sql.flink.Offsets;
 import io.milena.sql.flink.ResultBuffer;
-import io.milena.sql.flink.RunningJob;
+import io.milena.sql.flink.StreamScan;
 import io.milena.sql.flink.Tolerance;
 import io.milena.sql.format.RecordText;
 import io.milena.sql.format.RowCodec;
@@ -107,7 +108,7 @@ final class ClientQueries {
       throw new StatementException(
           incomplete + " Try again, or SET 'errors.tolerance' = 'all' to read the rows so far.");
     }
-    if (translation.direct() == null) {
+    if (translation.direct() == null || !translation.isPull()) {
       runJob(request, translation, sink);
     } else {
       pull(request, translation, translation.direct(), sink);
@@ -185,7 +186,7 @@ final class ClientQueries {
   private void runJob(Request request, Translation translation, RowSink sink)
       throws IOException, InterruptedException {
     String id = admit(request.user());
-    RunningJob job = null;
+    LocalJob job = null;
     try {
       JobContext context =
           new JobContext(
@@ -199,7 +200,11 @@ final class ClientQueries {
           translation.scans().stream()
               .map(scan -> request.cluster().require(scan.definition().topic(), AclOperation.READ))
               .toList();
-      job = flink.submit(JobPlanner.forClient(context, offsets(request, translation, topics)));
+      Offsets offsets = offsets(request, translation, topics);
+      job =
+          translation.direct() == null
+              ? flink.submit(JobPlanner.forClient(context, offsets))
+              : flink.scan(new StreamScan(context, translation.direct(), offsets));
       Translation.Output output = translation.output();
       if (output.updating()) {
         sink.updatesBy(output.key());
@@ -281,7 +286,7 @@ final class ClientQueries {
 
   private void deliver(
       BooleanSupplier isOpen,
-      RunningJob job,
+      LocalJob job,
       JobContext context,
       Translation translation,
       boolean isStrict,
@@ -299,7 +304,7 @@ final class ClientQueries {
       ResultBuffer.Change change = results.poll(Duration.ZERO);
       if (change == null && !job.end().isDone()) {
         if (isPush && warnings.isEmpty()) {
-          warn(job, context, warnings, sink);
+          warn(context, warnings, sink);
         }
         if (isPush && !hasReportedErrors) {
           hasReportedErrors = send(context.counters().warning(), sink);
@@ -318,7 +323,7 @@ final class ClientQueries {
     if (isStrict && remaining > 0) {
       requireNone(context.warnings());
     }
-    warn(job, context, warnings, sink);
+    warn(context, warnings, sink);
     if (!hasReportedErrors) {
       var _ = send(context.counters().warning(), sink);
     }
@@ -337,10 +342,9 @@ final class ClientQueries {
         : change.row().subList(0, output.visible());
   }
 
-  private static void warn(RunningJob job, JobContext context, Set<String> sent, RowSink sink)
-      throws IOException {
+  private static void warn(JobContext context, Set<String> sent, RowSink sink) throws IOException {
     List<String> warnings =
-        Stream.concat(context.warnings().stream(), Stream.ofNullable(job.report().problem()))
+        Stream.concat(context.warnings().stream(), Stream.ofNullable(context.report().problem()))
             .toList();
     for (String warning : warnings) {
       if (sent.add(warning)) {

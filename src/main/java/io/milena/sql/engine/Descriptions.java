@@ -197,8 +197,7 @@ record Descriptions(TableCache tables, PersistentQueries persistent) {
     return explain(
         request,
         translation,
-        object()
-            .put("queryType", translation.direct() == null ? translation.mode().name() : "PULL"));
+        object().put("queryType", translation.isPull() ? "PULL" : translation.mode().name()));
   }
 
   ObjectNode explain(Request request, StoredQuery query) {
@@ -212,7 +211,9 @@ record Descriptions(TableCache tables, PersistentQueries persistent) {
         "executionPlan",
         translation.direct() == null
             ? plan(request, translation)
-            : "The server reads the table's current rows from memory, without a Flink job.");
+            : translation.isPull()
+                ? "The server reads the table's current rows from memory, without a Flink job."
+                : "The server reads the records of the stream itself, without a Flink job.");
     return Entities.of(request, "queryDescription").set("queryDescription", description);
   }
 

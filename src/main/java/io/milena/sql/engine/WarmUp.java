@@ -1,5 +1,6 @@
 package io.milena.sql.engine;
 
+import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.JobPlanner;
@@ -16,6 +17,8 @@ import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import java.util.List;
 import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs a trivial query while the server starts. The first query loads ten thousand classes, which
@@ -24,15 +27,33 @@ import java.util.Map;
  */
 public final class WarmUp {
 
+  private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
+
   private WarmUp() {}
 
   /**
    * Plans and submits the query, but does not wait for its result. It sends no request to the
-   * cluster.
+   * cluster. With {@link ServerDirectory#EARLY_START}, all of that happens in the background.
    *
-   * @throws StatementException if Flink rejects the query, for example because a library is corrupt
+   * @throws StatementException if Flink cannot start or rejects the query, for example because a
+   *     library is corrupt
    */
   public static void run(EmbeddedFlink flink, Cluster cluster) {
+    if (!Boolean.getBoolean(ServerDirectory.EARLY_START)) {
+      submit(flink, cluster);
+      return;
+    }
+    Thread.ofPlatform()
+        .name("sql-warm-up")
+        .daemon()
+        .uncaughtExceptionHandler((_, failure) -> LOG.error("Flink cannot run queries", failure))
+        .start(() -> {
+          flink.awaitStart(); // Until then, a core remains for the first statement.
+          submit(flink, cluster);
+        });
+  }
+
+  private static void submit(EmbeddedFlink flink, Cluster cluster) {
 
     Translation.Output output =
         new Translation.Output(

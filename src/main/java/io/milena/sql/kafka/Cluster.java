@@ -467,7 +467,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Polls until the consumer has reached the offsets. It may deliver later records too. */
-  static void readUntil(
+  public static void readUntil(
       KafkaConsumer<byte[], byte[]> consumer,
       Map<TopicPartition, Long> ends,
       Consumer<ConsumerRecord<byte[], byte[]>> action) {

@@ -8,10 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pull query that only filters and projects the current rows of one table, and therefore needs no
- * Flink job. The table is the only scan of the translation.
+ * A one-shot query that only filters and projects the rows of one table or stream, and therefore
+ * needs no Flink job. That source is the only scan of the translation.
  *
- * @param slots the slots of the table's scanned columns
+ * @param slots the slots of the source's scanned columns
  * @param key the values of the key columns of all rows that can match, or null if any row can. In a
  *     windowed table, each window of the key has a row.
  */
@@ -23,10 +23,10 @@ public record DirectQuery(
     implements Serializable {
 
   /**
-   * Returns the result for a row of the table, or null if the row does not match. An invalid value
+   * Returns the result for a row of the source, or null if the row does not match. An invalid value
    * makes its operation NULL, and is reported to {@code errors}.
    *
-   * @param row the values of the table's {@code scannedColumns()}
+   * @param row the values of the source's {@code scannedColumns()}
    */
   public @Nullable List<@Nullable Object> apply(
       List<? extends @Nullable Object> row, ErrorListener errors) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param stateful whether the job keeps state besides its offsets
  * @param isShuffledByKey whether all results with the same key have had the same key in the last
  *     shuffle
- * @param direct a way to run a one-shot query on a table without Flink, if there is one
+ * @param direct a way to run a one-shot query without Flink, if there is one
  */
 public record Translation(
     Mode mode,
@@ -77,6 +77,11 @@ public record Translation(
     /** Hides the transient rows of an outer join of two tables. */
     public static final Buffering OUTER_JOIN =
         new Buffering(UpdateBuffer.Policy.REPLACEMENTS, BRIEF_MS, false);
+  }
+
+  /** Returns whether this is a pull query, which reads a table from memory. */
+  public boolean isPull() {
+    return direct != null && scans.getFirst().kind() == Scan.Kind.SNAPSHOT;
   }
 
   /** Returns this query with a cache that emits the last update of each key once per period. */
