@@ -48,3 +48,19 @@ SELECT id, step FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY id ORDER BY step
 SELECT id, step FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY id ORDER BY step DESC) AS n
   FROM (SELECT id, v - LAG(v) OVER (PARTITION BY id ORDER BY ROWTIME GRACE PERIOD 1 SECOND) AS step FROM ov_pay)) WHERE n = 1 AND step > 4 EMIT CHANGES;
 < ["a",8]
+-- Rows that rank equally have one RANK, and LEAD is the inverse of LAG also among them.
+SELECT v, RANK() OVER (ORDER BY ROWTIME), DENSE_RANK() OVER (ORDER BY ROWTIME), LAG(v) OVER (ORDER BY ROWTIME), LEAD(v) OVER (ORDER BY ROWTIME),
+  LEAD(v, 2) OVER (ORDER BY v DESC) FROM ov_pay WHERE id <> 'z' ORDER BY ROWTIME, ROWOFFSET;
+< [1,1,1,null,2,null]
+< [2,2,2,1,4,null]
+< [4,3,3,2,null,1]
+< [null,3,3,4,8,null]
+< [8,3,3,null,16,2]
+< [16,6,4,8,null,4]
+SELECT v, RANK() OVER (ORDER BY ROWTIME GRACE PERIOD 1 SECOND), DENSE_RANK() OVER (ORDER BY ROWTIME GRACE PERIOD 1 SECOND) FROM ov_pay EMIT CHANGES;
+< [1,1,1]
+< [2,2,2]
+< [4,3,3]
+< [null,3,3]
+< [8,3,3]
+< [16,6,4]

@@ -43,3 +43,14 @@ CREATE TABLE rk_leader AS SELECT id, points FROM (SELECT *, ROW_NUMBER() OVER (O
 CREATE TABLE rk_two AS SELECT n, id FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY points DESC) AS n FROM rk_scores) WHERE n <= 2;
 SELECT * FROM rk_two;
 < [1,"a"]
+-- An aggregation of the first rows follows the table, whether or not it reads their numbers.
+CREATE TABLE rk_sum AS SELECT 0 AS k, SUM(points) AS total FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY points DESC) AS n FROM rk_scores) WHERE n < 3 GROUP BY 0;
+CREATE TABLE rk_weighted AS
+  SELECT 0 AS k, SUM(points * n) AS total FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY points DESC) AS n FROM rk_scores) WHERE n < 3 GROUP BY 0;
+INSERT INTO rk_scores VALUES ('d', 20);
+INSERT INTO rk_scores VALUES ('e', 10);
+INSERT INTO rk_scores VALUES ('d', 2);
+SELECT total FROM rk_sum;
+< [18]
+SELECT total FROM rk_weighted;
+< [26]

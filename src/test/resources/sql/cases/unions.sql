@@ -37,3 +37,28 @@ WITH un_web AS (SELECT amount * 2 AS twice FROM un_web) SELECT twice FROM un_web
 SELECT WINDOWSTART, SUM(amount) FROM (SELECT amount FROM un_web UNION ALL SELECT price FROM un_shop)
   WINDOW TUMBLING (SIZE 2 SECONDS, GRACE PERIOD 0 SECONDS) EMIT FINAL;
 < [0,1.25]
+-- Two tables can have the same key, so the number of the SELECT is a part of the result's key.
+CREATE TABLE un_east (id STRING PRIMARY KEY, stock INT) WITH (KAFKA_TOPIC = 'un_east', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+CREATE TABLE un_west (item STRING PRIMARY KEY, stock BIGINT) WITH (KAFKA_TOPIC = 'un_west', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+> un_east 1 a {"stock": 1}
+> un_east 2 b {"stock": 2}
+> un_west 3 a {"stock": 10}
+> un_west 4 b {"stock": 20}
+> un_east 5 a {"stock": 3}
+> un_west 6 b null
+CREATE TABLE un_both AS SELECT * FROM un_east UNION ALL SELECT * FROM un_west;
+SELECT id, ROWBRANCH, stock FROM un_both;
+~ ["a",1,3]
+~ ["b",1,2]
+~ ["a",2,10]
+CREATE TABLE un_unnamed AS SELECT stock FROM un_east UNION ALL SELECT stock FROM un_west;
+SELECT id, stock FROM un_unnamed;
+~ ["a",3]
+~ ["b",2]
+~ ["a",10]
+CREATE TABLE un_stock AS
+  SELECT id, SUM(stock) AS stock FROM (SELECT * FROM un_east UNION ALL SELECT * FROM un_west UNION ALL SELECT id, COUNT(*) FROM un_shop GROUP BY id) GROUP BY id;
+SELECT * FROM un_stock;
+~ ["a",14]
+~ ["b",2]
+~ ["c",1]

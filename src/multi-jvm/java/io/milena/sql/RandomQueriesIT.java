@@ -41,7 +41,8 @@ class RandomQueriesIT {
     session = new SqlSession();
     reference = RandomQueries.reference();
     RandomQueries random = new RandomQueries(SEED);
-    for (String name : List.of("rq_stream", "rq_left", "rq_right")) {
+    // No test changes rq_right, because the stream would be joined with its earlier rows.
+    for (String name : List.of("rq_stream", "rq_left", "rq_right", "rq_other")) {
       boolean isStream = name.equals("rq_stream");
       session.run(
           "CREATE %s %s (id VARCHAR %s, %s) WITH (KAFKA_TOPIC = '%2$s', PARTITIONS = 3, VALUE_FORMAT = 'JSON')"
@@ -153,10 +154,55 @@ class RandomQueriesIT {
                 r.oneOf("FIRST", "LAST"),
                 source,
                 1 + r.below(4));
+    compareWhileRowsChange(query, r, source);
+  }
+
+  @RepeatedTest(2)
+  void anAggregateOfARankingMatchesWhileItsRowsChange(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 10);
+    String source = repetition.getCurrentRepetition() % 2 == 0 ? "rq_stream" : "rq_left";
+    compareWhileRowsChange(
+        "SELECT a AS c0, COUNT(DISTINCT b) AS c1, MAX(id) AS c2 FROM (SELECT a, b, id, ROW_NUMBER() OVER (PARTITION BY a ORDER BY b NULLS LAST, id) AS n FROM %s) r WHERE n <= %d GROUP BY a"
+            .formatted(source, 2 + r.below(3)),
+        r,
+        source);
+  }
+
+  @RepeatedTest(3)
+  void aSubqueryMatchesWhileItsRowsChange(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 11);
+    String test =
+        List.of(
+                "x.a IN (SELECT y.b FROM rq_other y WHERE %s)",
+                "EXISTS (SELECT * FROM rq_other y WHERE y.s = x.s AND y.a = x.a AND %s)",
+                "NOT EXISTS (SELECT * FROM rq_other y WHERE y.b + 1 = x.a AND %s)")
+            .get(repetition.getCurrentRepetition() - 1)
+            .formatted(r.condition(0, "y."));
+    compareWhileRowsChange(
+        "SELECT x.id AS c0, x.a AS c1, x.s AS c2 FROM rq_left x WHERE %s OR %s"
+            .formatted(test, r.condition(0, "x.")),
+        r,
+        "rq_left",
+        "rq_other");
+  }
+
+  @RepeatedTest(1)
+  void aUnionOfTablesMatchesWhileTheirRowsChange(RepetitionInfo repetition) throws Exception {
+    compareWhileRowsChange(
+        "SELECT id AS c0, a AS c1, s AS c2 FROM rq_left UNION ALL SELECT id, b, s FROM rq_other",
+        random(repetition, 12),
+        "rq_left",
+        "rq_other");
+  }
+
+  private static void compareWhileRowsChange(String query, RandomQueries r, String... sources)
+      throws Exception {
     try (SqlSession temporary = new SqlSession()) {
       temporary.run("CREATE TABLE rq_result AS " + query, 0);
       for (int i = 0; i < ROWS / 4; i++) {
-        write(source, source.equals("rq_stream"), r);
+        for (String source : sources) {
+          write(source, source.equals("rq_stream"), r);
+        }
       }
       compare(query);
       compare("SELECT c0, c1, c2 FROM rq_result", query);
@@ -173,7 +219,7 @@ class RandomQueriesIT {
             "ORDER BY id DESC ROWS 2 PRECEDING",
             "ORDER BY id ROWS UNBOUNDED PRECEDING");
     compare(
-        "SELECT id, %s(%s) OVER (PARTITION BY a %s), LAG(s, 2) OVER (ORDER BY id) FROM rq_left"
+        "SELECT id, %s(%s) OVER (PARTITION BY a %s), LAG(s, 2) OVER (ORDER BY id), LEAD(s) OVER (ORDER BY b NULLS FIRST, id), RANK() OVER (ORDER BY b DESC NULLS LAST), DENSE_RANK() OVER (PARTITION BY a ORDER BY b NULLS FIRST) FROM rq_left"
             .formatted(r.oneOf("MIN", "MAX", "COUNT"), r.number(1, ""), order));
   }
 

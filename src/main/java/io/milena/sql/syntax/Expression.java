@@ -87,6 +87,9 @@ public sealed interface Expression {
     }
   }
 
+  /** {@code EXISTS (query)}. */
+  record Exists(Position position, Query query) implements Expression {}
+
   /** {@code operand IN (query)}, or a query with a single value if there is no operand. */
   record Subquery(Position position, @Nullable Expression operand, Query query)
       implements Expression {

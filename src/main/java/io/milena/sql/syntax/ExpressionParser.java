@@ -146,6 +146,9 @@ final class ExpressionParser {
       return new Literal(position, null, Primitive.NULL);
     } else if (tokens.atSubquery()) {
       return new Expression.Subquery(position, null, queries.parenthesized());
+    } else if ((tokens.at("EXISTS", "(", "SELECT") || tokens.at("EXISTS", "(", "WITH"))
+        && tokens.accept("EXISTS")) {
+      return new Expression.Exists(position, queries.parenthesized());
     } else if (tokens.accept("(")) {
       Expression inner = expression();
       tokens.expect(")");

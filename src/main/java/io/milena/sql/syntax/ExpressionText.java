@@ -42,6 +42,7 @@ public final class ExpressionText {
                   .map(Identifier::toString)
                   .collect(joining(", ", "(", ") => "))
               + of(lambda.body());
+      case Expression.Exists _ -> "EXISTS (SELECT ...)";
       case Expression.Subquery _ ->
           operands.isEmpty() ? "(SELECT ...)" : operand(operands.getFirst()) + " IN (SELECT ...)";
     };

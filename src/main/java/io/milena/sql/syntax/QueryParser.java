@@ -171,7 +171,10 @@ final class QueryParser {
       }
       tokens.expect("PRECEDING");
       if (hasEnd && !tokens.accept("AND", "CURRENT", "ROW")) {
-        throw tokens.error("A frame must end with the current row.", "Write AND CURRENT ROW.");
+        throw tokens.error(
+            "A frame must end with the current row.",
+            "Write AND CURRENT ROW. For the following rows, reverse the ORDER BY of a one-shot"
+                + " query.");
       }
     }
     Long graceMs = gracePeriod();

@@ -155,6 +155,11 @@ final class Binder {
       case Expression.StructConstructor struct -> struct(struct);
       case Expression.Call call -> call(call);
       case Expression.Subquery subquery -> subquery(subquery);
+      case Expression.Exists _ ->
+          throw new InvalidCallException(
+              "EXISTS is allowed only in WHERE, with AND, OR and NOT, and not inside another"
+                  + " EXISTS.",
+              "Use a LEFT JOIN.");
       case Expression.Lambda _ ->
           throw new InvalidCallException(
               "A lambda is not allowed here.", "Pass it to TRANSFORM, FILTER or REDUCE.");

@@ -3,16 +3,13 @@ package io.milena.sql.translate;
 import static io.milena.sql.translate.Grouping.concat;
 import static java.util.Objects.requireNonNull;
 
-import io.milena.sql.expression.Casts;
 import io.milena.sql.expression.Operators;
 import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Term;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
-import io.milena.sql.model.Names;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType.Primitive;
-import io.milena.sql.plan.Scan;
 import io.milena.sql.state.EagerJoin;
 import io.milena.sql.syntax.Expression.Operator;
 import io.milena.sql.syntax.Query;
@@ -57,7 +54,7 @@ final class Join {
               subquery.position(), "ON cannot contain a subquery.", "Move it to WHERE.");
         };
     Binder binder = new Binder(plan, new Scope(concat(left.fields(), right.fields())), none);
-    condition = JoinCondition.of(clause.on(), binder, right);
+    condition = JoinCondition.of(Binder.conjuncts(clause.on()), binder, right);
     var _ = plan.repeatable(left, clause.on().position(), binder.condition(clause.on()));
   }
 
@@ -70,7 +67,11 @@ final class Join {
   Relation apply(@Nullable Source lookup, Definition leftmost) {
     validate(lookup != null);
     if (lookup != null) {
-      lookUp(lookup, leftmost);
+      new Lookup(plan, left, lookup, leftmost)
+          .join(
+              clause.type(),
+              new JoinCondition(equalities(), condition.others()),
+              clause.position());
     } else if (isEager()) {
       joinEagerly(requireNonNull(clause.within()));
     } else {
@@ -107,13 +108,8 @@ final class Join {
     return keepsLeft()
         && left.window() == null
         && right.window() == null
-        && hasComparableTimes(table, leftmost)
+        && new Lookup(plan, left, table, leftmost).hasComparableTimes()
         && condition.equalities().stream().anyMatch(each -> each.right().slot() != null);
-  }
-
-  /** The time in a column cannot be compared with the time at which a record was written. */
-  private static boolean hasComparableTimes(Source table, Definition stream) {
-    return (stream.timestamp() == null) == (table.definition().timestamp() == null);
   }
 
   private void validate(boolean isLookup) {
@@ -301,45 +297,6 @@ final class Join {
             + " + "
             + upper;
     return List.of(bounds, plan.sql(exact));
-  }
-
-  private void lookUp(Source table, Definition stream) {
-    List<String> tests = new ArrayList<>();
-    List<Term> others = new ArrayList<>(condition.others());
-    List<Slot> looked = new ArrayList<>();
-    for (Equality equality : equalities()) {
-      Slot column = equality.right().slot();
-      if (column == null || looked.contains(column)) {
-        others.add(equality.test());
-      } else {
-        Term value =
-            Binder.checked(clause.position(), () -> Casts.asKey(equality.left(), column.type()));
-        tests.add(plan.sql(stage.compute("LOOKUP_KEY", value)) + " = " + table.column(column));
-        looked.add(column);
-      }
-    }
-    if (tests.isEmpty()) {
-      throw error(
-          "A table can be looked up only by its columns.",
-          "Compare an expression of the stream with a plain column of the table.");
-    }
-    if (hasComparableTimes(table, stream)) {
-      tests.add(
-          plan.sql(left.time().rowtime()) + " = " + table.table() + "." + Names.quote(Scan.AS_OF));
-    }
-    table.slots().forEach(slot -> plan.define(slot, table.column(slot)));
-    others.forEach(test -> tests.add(plan.sql(test)));
-    table.slots().forEach(slot -> plan.define(slot, null));
-    Slot now = stage.add("ARRIVAL", Primitive.TIMESTAMP, "PROCTIME()");
-    stage.replace(
-        "SELECT probe.*, %s FROM %s AS probe %s JOIN %s FOR SYSTEM_TIME AS OF probe.%s ON %s"
-            .formatted(
-                table.renamedColumns(plan),
-                stage.from(),
-                clause.type(),
-                table.table(),
-                plan.sql(now),
-                String.join(" AND ", tests)));
   }
 
   private @Nullable Bounds bounds() {

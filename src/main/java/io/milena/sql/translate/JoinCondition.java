@@ -1,6 +1,7 @@
 package io.milena.sql.translate;
 
 import io.milena.sql.expression.Casts;
+import io.milena.sql.expression.Operators;
 import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Term;
 import io.milena.sql.expression.Types;
@@ -26,11 +27,11 @@ record JoinCondition(List<Equality> equalities, List<Term> others) {
     }
   }
 
-  static JoinCondition of(Expression on, Binder binder, Relation right) {
+  static JoinCondition of(List<Expression> conjuncts, Binder binder, Relation right) {
     List<Slot> rightSlots = right.fields().stream().map(Relation.Field::slot).toList();
     List<Equality> equalities = new ArrayList<>();
     List<Term> others = new ArrayList<>();
-    for (Expression conjunct : Binder.conjuncts(on)) {
+    for (Expression conjunct : conjuncts) {
       Term test = binder.condition(conjunct);
       List<Term> sides =
           Binder.isEquality(conjunct)
@@ -45,6 +46,13 @@ record JoinCondition(List<Equality> equalities, List<Term> others) {
       }
     }
     return new JoinCondition(equalities, others);
+  }
+
+  /** Returns a copy with a further equality. */
+  JoinCondition and(Term left, Term right) {
+    Term test = Operators.apply(Expression.Operator.EQUAL, List.of(left, right));
+    return new JoinCondition(
+        Grouping.concat(equalities, List.of(new Equality(left, right, test))), others);
   }
 
   private static boolean reads(Term side, List<Slot> rightSlots, boolean right) {

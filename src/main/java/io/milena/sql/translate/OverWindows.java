@@ -12,6 +12,7 @@ import io.milena.sql.expression.Term;
 import io.milena.sql.function.Aggregator;
 import io.milena.sql.function.Functions;
 import io.milena.sql.function.Lag;
+import io.milena.sql.function.Rank;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
@@ -41,13 +42,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class OverWindows implements Binder.Extension {
   static final String ROW_NUMBER = "ROW_NUMBER";
+  private static final String LEAD = "LEAD";
+  private static final List<String> RANKS = List.of("RANK", "DENSE_RANK");
   private static final int LAG_MAX = 1000;
 
   private final Plan plan;
   private final Relation input;
   private final Stage stage;
   private final Binder binder;
-  private final @Nullable Long limit;
+  private final @Nullable TopN limit;
   private final List<Column> columns = new ArrayList<>();
 
   /** An OVER clause with its bound expressions. */
@@ -58,9 +61,9 @@ final class OverWindows implements Binder.Extension {
 
   /**
    * @param binder binds the expressions inside a call and its clause
-   * @param limit the highest row number that the enclosing query uses, if it has such a limit
+   * @param limit the rows that the enclosing query uses, if it limits their numbers
    */
-  OverWindows(Plan plan, Relation input, Binder binder, @Nullable Long limit) {
+  OverWindows(Plan plan, Relation input, Binder binder, @Nullable TopN limit) {
     this.plan = plan;
     this.input = input;
     this.stage = input.stage();
@@ -86,15 +89,21 @@ final class OverWindows implements Binder.Extension {
     }
     Clause clause = clause(over);
     Expression.Call call = over.call();
-    if (call.name().equals("LAG")) {
+    if (call.name().equals(LEAD) && plan.isContinuous()) {
+      throw new InvalidCallException(
+          "A continuous query cannot have LEAD, because the next row may never arrive.",
+          "Use LAG, which gives the later row the values of the earlier one, or a one-shot query.");
+    } else if (call.name().equals("LAG") || call.name().equals(LEAD)) {
       return lag(clause);
+    } else if (RANKS.contains(call.name()) && call.operands().isEmpty()) {
+      return peerRank(clause);
     } else if (call.name().equals(ROW_NUMBER) && call.operands().isEmpty()) {
       return aggregate(
           new Expression.Call(call.position(), "COUNT", false, List.of()), clause, false, null);
     } else if (!Functions.isAggregate(call.name())) {
       throw new InvalidCallException(
           call.name() + " with these arguments cannot have OVER.",
-          "Use an aggregate function, LAG or ROW_NUMBER().");
+          "Use an aggregate function, RANK(), DENSE_RANK(), LEAD, LAG or ROW_NUMBER().");
     }
     return aggregate(call, clause, over.isRange(), over.preceding());
   }
@@ -135,7 +144,22 @@ final class OverWindows implements Binder.Extension {
         && !clause.over().orderBy().getFirst().descending();
   }
 
+  private Term peerRank(Clause clause) {
+    String name = clause.over().call().name();
+    if (clause.order().isEmpty()) {
+      throw new InvalidCallException(name + " needs an order.", "Add ORDER BY to its OVER.");
+    } else if (plan.isContinuous() && clause.over().graceMs() == null) {
+      throw new InvalidCallException(
+          "A continuous query can apply " + name + " only to the time of a stream.",
+          "Use ROW_NUMBER() for a top-N, or write ORDER BY ROWTIME GRACE PERIOD 1 MINUTE.");
+    }
+    Term order = Operators.tuple(clause.order());
+    return add(clause, new Frame(new Rank(order.type(), !name.equals("RANK")), false, null), order);
+  }
+
+  /** LEAD is LAG in the reverse order. */
   private Term lag(Clause clause) {
+    String name = clause.over().call().name();
     List<Term> arguments = clause.over().call().operands().stream().map(binder::bind).toList();
     Object given = arguments.size() > 1 ? arguments.get(1).constant() : Integer.valueOf(1);
     if (arguments.isEmpty()
@@ -145,8 +169,8 @@ final class OverWindows implements Binder.Extension {
         || distance < 0
         || distance > LAG_MAX) {
       throw new InvalidCallException(
-          "LAG takes a value, and optionally a constant number of up to " + LAG_MAX + " rows.",
-          "Write LAG(value, 2), and use COALESCE for a default.");
+          name + " takes a value, and optionally a constant number of up to " + LAG_MAX + " rows.",
+          "Write " + name + "(value, 2), and use COALESCE for a default.");
     }
     Term value = arguments.getFirst();
     return add(
@@ -258,20 +282,24 @@ final class OverWindows implements Binder.Extension {
     List<Query.Order> items = column.clause().over().orderBy();
     List<Slot> slots = compute(column.clause().order());
     Map<Slot, String> order = new LinkedHashMap<>();
+    boolean isReversed = column.clause().over().call().name().equals(LEAD);
     for (int i = 0; i < slots.size(); i++) {
       order.putIfAbsent(
           slots.get(i),
-          (items.get(i).descending() ? " DESC" : "")
-              + (items.get(i).nullsFirst() ? " NULLS FIRST" : " NULLS LAST"));
+          direction(
+              items.get(i).descending() != isReversed, items.get(i).nullsFirst() != isReversed));
     }
     Frame frame = column.frame();
     if (!frame.isRange()) {
-      String direction = !items.isEmpty() && items.getLast().descending() ? " DESC" : "";
-      input.tieBreakers().forEach(slot -> order.putIfAbsent(slot, direction + " NULLS LAST"));
+      boolean isDescending = !items.isEmpty() && items.getLast().descending();
+      input
+          .tieBreakers()
+          .forEach(
+              slot -> order.putIfAbsent(slot, direction(isDescending != isReversed, isReversed)));
     }
     partition.forEach(order::remove);
     if (order.isEmpty() && !frame.isRange()) {
-      order.put(input.time().rowtime(), "");
+      order.put(input.time().rowtime(), isReversed ? " DESC" : "");
     }
     String sql =
         partition.isEmpty()
@@ -293,11 +321,16 @@ final class OverWindows implements Binder.Extension {
                 Objects.toString(frame.preceding(), "UNBOUNDED"));
   }
 
+  static String direction(boolean isDescending, boolean hasNullsFirst) {
+    return (isDescending ? " DESC" : "") + (hasNullsFirst ? " NULLS FIRST" : " NULLS LAST");
+  }
+
   /**
    * Keeps the first rows of each partition, as a table whose key is the partition and the row
    * number.
    */
-  private Relation rank(long rows) {
+  private Relation rank(TopN top) {
+    long rows = top.rows();
     Column column = columns.getFirst();
     if (columns.size() > 1) {
       throw new SqlException(
@@ -311,7 +344,7 @@ final class OverWindows implements Binder.Extension {
     select("ROW_NUMBER() OVER (" + window(column, partition) + ")", number);
     stage.filter(plan.sql(number) + " <= " + rows);
 
-    if (rows == 1) {
+    if (rows == 1 || !top.needsNumbers()) {
       select(plan.sql(Term.literal(1L, Primitive.BIGINT)), column.result());
     } else {
       copyToResults(List.of(number));

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Plans the pull queries that need no Flink job. */
+/** Plans the pull queries, and the one-shot queries of a stream, that need no Flink job. */
 final class PullQueries {
   private PullQueries() {}
 
@@ -17,7 +17,7 @@ final class PullQueries {
       Source table, @Nullable Expression where, Binder binder, List<SelectList.Item> items) {
     return new DirectQuery(
         table.slots(),
-        where == null ? null : key(table.relation(), where, binder),
+        where == null || !table.relation().isTable() ? null : key(table.relation(), where, binder),
         where == null ? null : binder.plan().routine(binder.condition(where)),
         items.stream().map(item -> binder.plan().routine(item.term())).toList());
   }

@@ -56,34 +56,43 @@ final class QueryPlanner {
     return plan(query, null, true, null);
   }
 
+  /** Plans a subquery in an expression. */
+  Planned nested(Query query) {
+    return plan(query, null, false, null);
+  }
+
+  /** Returns a binder for the expressions of some rows that are not grouped. */
+  Binder binder(Relation rows) {
+    return new Binder(plan, new Scope(rows.fields()), this::subquery);
+  }
+
   /**
-   * @param outerFilter the WHERE condition of the query whose only source this one is
+   * @param reader the query whose only source this one is
    */
   private Planned plan(
       Query query,
       @Nullable Long outerWatermarkDelayMs,
       boolean isOutermost,
-      @Nullable Expression outerFilter) {
+      @Nullable Query reader) {
     boolean aggregates = aggregates(query);
     QueryRules.check(query, plan, aggregates, isOutermost);
     if (isOutermost && query.select().stream().anyMatch(Query.AllColumns.class::isInstance)) {
       plan.markSelectsAll();
     }
     int firstScan = plan.scanCount();
+    int firstSource = sources.size();
     Relation rows = from(query, watermarkDelayMs(query, outerWatermarkDelayMs));
     Query.WindowClause window = query.window();
     if (window != null && (plan.isContinuous() || window.graceMs() != null)) {
       plan.reportLateRecords(firstScan, Windows.lateness(window, query.emit(), plan.mode()));
     }
     QueryRules.check(query, plan.mode(), rows);
-    Binder plain = new Binder(plan, new Scope(rows.fields()), this::subquery);
+    Binder plain = binder(rows);
     Expression where = query.where();
-    if (where != null && query.joins().isEmpty() && query.from() instanceof Query.Named) {
-      Source only = sources.getLast();
-      only.filter(plan.repeatable(rows, where.position(), plain.condition(where)));
-    } else if (where != null) {
-      rows.stage().filter(plan.repeatable(rows, where.position(), plain.condition(where)));
+    if (where != null) {
+      filter(query, where, rows, sources.get(firstSource));
     }
+
     if (aggregates) {
       return aggregate(
           query, new Aggregation(plan, query, rows, keys(query.groupBy(), plain, rows)));
@@ -93,7 +102,7 @@ final class QueryPlanner {
       rows = repartitioned(rows, keys(by, plain, rows));
     }
     Explosion explosion = new Explosion(plan, rows);
-    OverWindows windows = new OverWindows(plan, rows, plain, TopN.limit(query, outerFilter));
+    OverWindows windows = new OverWindows(plan, rows, plain, TopN.of(query, reader));
     List<Item> items =
         SelectList.bind(
             query.select(),
@@ -109,12 +118,22 @@ final class QueryPlanner {
     }
     explosion.apply();
     Planned planned = finish(query, rows, items, order);
-    boolean isDirect =
-        isOutermost && explosion.isEmpty() && windows.isEmpty() && isPullQuery(query, rows);
+    boolean isDirect = isOutermost && explosion.isEmpty() && windows.isEmpty() && needsNoJob(query);
     return isDirect
         ? new Planned(
             rows, items, planned.suffix, PullQueries.plan(sources.getFirst(), where, plain, items))
         : planned;
+  }
+
+  private void filter(Query query, Expression where, Relation rows, Source leftmost) {
+    Memberships tests = new Memberships(plan, this, rows, leftmost.definition(), where);
+    Term condition =
+        plan.repeatable(rows, where.position(), binder(rows).with(tests).condition(where));
+    if (tests.isEmpty() && query.joins().isEmpty() && query.from() instanceof Query.Named) {
+      leftmost.filter(condition);
+    } else {
+      rows.stage().filter(condition);
+    }
   }
 
   /** As in ksqlDB, {@code *} has the new key first, and each source's old key after its values. */
@@ -133,9 +152,9 @@ final class QueryPlanner {
     return new Relation(rows.stage(), rows.kind(), fields, keys, null, rows.time());
   }
 
-  private boolean isPullQuery(Query query, Relation rows) {
+  private boolean needsNoJob(Query query) {
     return !plan.isContinuous()
-        && rows.isTable()
+        && query.partitionBy().isEmpty()
         && query.from() instanceof Query.Named
         && plan.scanCount() == 1
         && query.orderBy().isEmpty()
@@ -159,11 +178,11 @@ final class QueryPlanner {
     return finish(query, groups, items, order);
   }
 
-  private static boolean aggregates(Query query) {
+  static boolean aggregates(Query query) {
     return !query.groupBy().isEmpty() || selected(query).anyMatch(QueryPlanner::hasAggregate);
   }
 
-  private static Stream<Expression> selected(Query query) {
+  static Stream<Expression> selected(Query query) {
     return query.select().stream()
         .flatMap(item ->
             switch (item) {
@@ -199,12 +218,11 @@ final class QueryPlanner {
     return plan.isContinuous() ? delays.stream().max(Long::compare).orElse(null) : null;
   }
 
-  private Relation from(Query query, @Nullable Long watermarkDelayMs) {
+  Relation from(Query query, @Nullable Long watermarkDelayMs) {
     int first = sources.size();
     int firstScan = plan.scanCount();
     Relation rows =
-        input(
-            query.from(), false, watermarkDelayMs, query.joins().isEmpty() ? query.where() : null);
+        input(query.from(), false, watermarkDelayMs, query.joins().isEmpty() ? query : null);
     Definition leftmost = sources.get(first).definition();
     for (Query.Join join : query.joins()) {
       boolean probes = plan.isContinuous() && !rows.isTable();
@@ -233,10 +251,10 @@ final class QueryPlanner {
       Query.Source source,
       boolean isProbed,
       @Nullable Long watermarkDelayMs,
-      @Nullable Expression filter) {
+      @Nullable Query reader) {
     return switch (source) {
       case Query.Derived derived ->
-          derived(plan(derived.query(), watermarkDelayMs, false, filter), derived.alias());
+          derived(plan(derived.query(), watermarkDelayMs, false, reader), derived.alias());
       case Query.Union union ->
           new Union(
                   plan,
@@ -248,21 +266,23 @@ final class QueryPlanner {
         int firstScan = plan.scanCount();
         Relation rows =
             input(match.input(), false, plan.isContinuous() ? match.graceMs() : null, null);
-        Binder binder = new Binder(plan, new Scope(rows.fields()), this::subquery);
         yield new PatternMatch(plan, match, rows)
-            .apply(keys(match.partitionBy(), binder, rows), firstScan);
+            .apply(keys(match.partitionBy(), binder(rows), rows), firstScan);
       }
-      case Query.Named named -> {
-        Definition definition = Translator.find(named.name(), catalog);
-        Scan.Kind ofTable =
-            isProbed
-                ? Scan.Kind.LOOKUP
-                : plan.isContinuous() ? Scan.Kind.CHANGELOG : Scan.Kind.SNAPSHOT;
-        Scan.Kind kind = definition.kind() == Definition.Kind.STREAM ? Scan.Kind.RECORDS : ofTable;
-        sources.add(new Source(plan, definition, named.alias(), kind, watermarkDelayMs));
-        yield sources.getLast().relation();
-      }
+      case Query.Named named -> source(named, isProbed, watermarkDelayMs).relation();
     };
+  }
+
+  /** Adds the scan of a stream or a table. A table is looked up if a stream probes it. */
+  Source source(Query.Named named, boolean isProbed, @Nullable Long watermarkDelayMs) {
+    Definition definition = Translator.find(named.name(), catalog);
+    Scan.Kind ofTable =
+        isProbed
+            ? Scan.Kind.LOOKUP
+            : plan.isContinuous() ? Scan.Kind.CHANGELOG : Scan.Kind.SNAPSHOT;
+    Scan.Kind kind = definition.kind() == Definition.Kind.STREAM ? Scan.Kind.RECORDS : ofTable;
+    sources.add(new Source(plan, definition, named.alias(), kind, watermarkDelayMs));
+    return sources.getLast();
   }
 
   /** Returns the rows of a subquery in FROM. They keep their key, window and time. */
@@ -295,13 +315,14 @@ final class QueryPlanner {
   private Term subquery(Expression.Subquery subquery, @Nullable Term operand) {
     if (plan.isContinuous()) {
       throw new InvalidCallException(
-          "A continuous query cannot have a subquery in an expression.", "Use a JOIN.");
+          "A continuous query can have a subquery in an expression only as IN, EXISTS or NOT EXISTS"
+              + " in WHERE.",
+          operand == null
+              ? "Use a LEFT JOIN."
+              : "Use NOT EXISTS instead of NOT IN, or a LEFT JOIN.");
     }
-    Planned inner = plan(subquery.query(), null, false, null);
-    if (inner.items.size() != 1) {
-      throw new InvalidCallException("The subquery has several columns.", "Select only one.");
-    }
-    Term value = inner.items.getFirst().term();
+    Planned inner = nested(subquery.query());
+    Term value = onlyColumn(inner.items);
     plan.markUsed(value.inputs());
     List<Term> sides = operand == null ? List.of(value) : Casts.equalityKeys(operand, value, "IN");
     String sql =
@@ -323,6 +344,13 @@ final class QueryPlanner {
         true,
         "#" + slot.index(),
         slot);
+  }
+
+  static Term onlyColumn(List<Item> ofSubquery) {
+    if (ofSubquery.size() != 1) {
+      throw new InvalidCallException("The subquery has several columns.", "Select only one.");
+    }
+    return ofSubquery.getFirst().term();
   }
 
   private List<KeyColumn> keys(List<Expression> expressions, Binder binder, Relation rows) {
@@ -449,8 +477,7 @@ final class QueryPlanner {
     for (Query.Order item : query.orderBy()) {
       order.add(
           plan.sql(stage.compute("ORDER", terms.get(order.size())))
-              + (item.descending() ? " DESC" : "")
-              + (item.nullsFirst() ? " NULLS FIRST" : " NULLS LAST"));
+              + OverWindows.direction(item.descending(), item.nullsFirst()));
     }
     Long limit = query.limit();
     return (order.isEmpty() ? "" : order.stream().collect(joining(", ", " ORDER BY ", "")))

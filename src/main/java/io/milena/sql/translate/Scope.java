@@ -13,6 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Resolves the names of columns. */
 record Scope(List<Field> fields) {
+  /** Returns whether a reference names one of these columns, or at least one of their sources. */
+  boolean covers(Expression.Reference reference) {
+    Identifier source = reference.source();
+    return source == null
+        ? !reference.name().select(fields, Field::name).isEmpty()
+        : !source.select(sources(), Identifier::name).isEmpty();
+  }
 
   Field resolve(Expression.Reference reference) {
     Identifier name = reference.name();

@@ -316,7 +316,7 @@ public final class Translator {
 
   private ChangeTime changeTime() {
     Relation source = planner.firstSource().relation();
-    if (rows.time().equals(source.time())) {
+    if (rows.time().equals(source.time()) && !plan.combinesTables()) {
       return ChangeTime.OWN;
     }
     return plan.combinesTables() ? ChangeTime.LATEST_OF_TABLES : ChangeTime.LATEST_OF_STREAM;

@@ -169,7 +169,9 @@ class TranslatorTest {
     assertThat(CATALOG.translate("SELECT r FROM t ORDER BY r").direct()).isNull();
     assertThat(CATALOG.translate("SELECT r FROM t WHERE id = (SELECT MAX(c) FROM s)").direct())
         .isNull();
-    assertThat(CATALOG.translate("SELECT n FROM s WHERE id = 5").direct()).isNull();
+    assertThat(CATALOG.translate("SELECT n FROM s WHERE id = 5").direct().key()).isNull();
+    assertThat(CATALOG.translate("SELECT n FROM s WHERE id = 5").isPull()).isFalse();
+    assertThat(CATALOG.translate("SELECT n FROM s EMIT CHANGES").direct()).isNull();
   }
 
   @Test
@@ -216,7 +218,17 @@ class TranslatorTest {
           SELECT n FROM s ORDER BY ^n EMIT CHANGES                         # TOPK
           SELECT n FROM s ORDER BY ^2                                      # No selected column
           ^SELECT DISTINCT n FROM s EMIT CHANGES                           # HAVING COUNT(*) = 1
-          SELECT n FROM s WHERE c ^IN (SELECT id FROM t) EMIT CHANGES      # Use a JOIN
+          SELECT n FROM s WHERE c ^NOT IN (SELECT id FROM t) EMIT CHANGES  # Use NOT EXISTS
+          SELECT ^(SELECT MAX(r) FROM t) FROM s EMIT CHANGES               # Use a LEFT JOIN
+          SELECT n FROM s WHERE c ^IN (SELECT r FROM t) EMIT CHANGES       # whole PRIMARY KEY
+          SELECT n FROM s WHERE c ^IN (SELECT id FROM p) EMIT CHANGES      # JOIN with WITHIN
+          SELECT n FROM s WHERE c ^IN (SELECT id FROM t GROUP BY id) EMIT CHANGES # CREATE TABLE AS
+          SELECT n FROM s WHERE c ^IN (SELECT id, r FROM t) EMIT CHANGES   # Select only one
+          SELECT n FROM s WHERE ^EXISTS (SELECT * FROM t)                  # must refer to the outer query
+          SELECT n FROM s WHERE ^EXISTS (SELECT * FROM t WHERE r = c AND r > n) # only in equalities
+          SELECT n FROM s WHERE EXISTS (SELECT ^z FROM t WHERE r = c)      # does not exist
+          SELECT ^EXISTS (SELECT * FROM t WHERE r = c) FROM s              # only in WHERE
+          ^SELECT c FROM w UNION ALL SELECT c FROM w EMIT CHANGES          # apply the WINDOW
           SELECT n FROM s ^JOIN p ON n = paid EMIT CHANGES                 # WITHIN 1 HOUR
           SELECT n FROM s ^JOIN t WITHIN 1 HOUR ON n = r                   # only to a join of two streams
           SELECT n FROM s ^JOIN t ON n > r EMIT CHANGES                    # needs an equality
@@ -247,7 +259,10 @@ class TranslatorTest {
           WITH z AS (SELECT n FROM ^z) SELECT * FROM z                     # There is no stream
           SELECT n FROM s WHERE ^LAG(n) OVER (ORDER BY c) > 1              # subquery in FROM
           SELECT ^SUM(COUNT(*)) OVER () FROM s GROUP BY c                  # subquery in FROM
-          SELECT ^RANK() OVER (ORDER BY c) FROM s                          # LAG or ROW_NUMBER()
+          SELECT ^NTILE(4) OVER (ORDER BY c) FROM s                        # LAG or ROW_NUMBER()
+          SELECT ^RANK() OVER (PARTITION BY c) FROM s                      # Add ORDER BY
+          SELECT ^RANK() OVER (ORDER BY c) FROM s EMIT CHANGES             # ROW_NUMBER() for a top-N
+          SELECT ^LEAD(n) OVER (ORDER BY ROWTIME GRACE PERIOD 1 DAY) FROM s EMIT CHANGES # Use LAG
           SELECT ^SUM(n) OVER (ORDER BY c RANGE 1 HOUR PRECEDING) FROM s   # ORDER BY ROWTIME
           SELECT ^SUM(n) OVER (ORDER BY ROWTIME) FROM s EMIT CHANGES       # GRACE PERIOD
           SELECT ^SUM(r) OVER (ORDER BY ROWTIME) FROM t EMIT CHANGES       # as a stream
