@@ -398,9 +398,12 @@ class SqlChangeIT {
             + join.formatted("", 1));
     assertThat(rows(client, "SELECT x FROM s${n} WHERE x > 0")).containsExactly("[2]");
 
-    assertRejected(join.formatted("", 2), "without repeating or skipping rows");
+    assertThat(client.apply(join.formatted("", 2), true).findPath("change").asText())
+        .isEqualTo("rebuild");
     if (type.equals("INNER")) {
-      assertRejected(join.formatted(", a.status AS y", 1), "columns that the state has");
+      assertThat(
+              client.apply(join.formatted(", a.status AS y", 1), true).findPath("change").asText())
+          .isEqualTo("rebuild");
     }
     assertThat(change(join.formatted(", " + added + " AS y", 1))).isEqualTo("replace");
     client.execute("INSERT INTO r${n} VALUES ('a', 16, '')");

@@ -18,6 +18,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -83,6 +86,66 @@ class SqlErasureIT {
           .untilAsserted(() ->
               assertThat(rows(server.client(), "SELECT last, ids FROM grouped"))
                   .containsExactly("[\"Bo\",[\"a\",\"b\"]]"));
+    }
+  }
+
+  @Test
+  void deletedKeyLeavesAPausedQueryAndItsDeadLettersExpire(@TempDir Path directory)
+      throws Exception {
+    Path data = directory.resolve("sql");
+    try (NodeProcess node = NodeProcesses.start(directory.resolve("node"));
+        SqlServerProcess server =
+            new SqlServerProcess(data, node.bootstrap(), "-Dmilena.sql.erasure.interval.ms=5000");
+        Admin admin = server.admin()) {
+      server.start();
+      SqlClient client = server.client();
+      client.execute(QUERIES);
+      assertThat(rows(client, "SELECT last FROM grouped")).containsExactly("[\"" + NAME + "\"]");
+      client.execute("PAUSE ALL");
+      assertThat(filesWith(server.directory().checkpoints(), NAME)).isNotEmpty();
+
+      server.produce("customers", KEY, null);
+
+      Await.await("the customer is erased")
+          .atMost(Duration.ofSeconds(90))
+          .pollInterval(Duration.ofSeconds(1))
+          .ignoreException(UncheckedIOException.class)
+          .untilAsserted(() -> assertThat(filesWith(data, KEY, NAME)).isEmpty());
+      client.execute("RESUME ALL");
+      Await.await("the queries continue with the other rows")
+          .atMost(Duration.ofSeconds(90))
+          .ignoreException(SqlClient.RejectedException.class)
+          .untilAsserted(() -> {
+            assertThat(rows(client, "SELECT last, ids FROM grouped"))
+                .containsExactly("[\"Ana\",[\"a\"]]");
+            assertThat(rows(client, "SELECT name FROM joined")).containsExactly("[\"Ana\"]");
+          });
+
+      client.execute(
+          """
+          CREATE STREAM visits (id STRING KEY, n INT)
+            WITH (KAFKA_TOPIC = 'visits', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+          CREATE STREAM numbered AS
+            SELECT v.id, CAST(name AS INT) AS n FROM visits v JOIN customers c ON v.id = c.id
+          """);
+      // The first letter has no row of the table, and creates the topic without a retention.
+      server.produce("visits", "a", "invalid", "a", "{}");
+      ConfigResource letters =
+          new ConfigResource(ConfigResource.Type.TOPIC, "visits-sql-dead-letters");
+      Await.until(
+          () ->
+              admin.listTopics().names().get().contains(letters.name())
+                  && server.consume(letters.name()).size() == 2,
+          "both records are dead letters");
+      assertThat(
+              admin
+                  .describeConfigs(List.of(letters))
+                  .all()
+                  .get()
+                  .get(letters)
+                  .get("retention.ms")
+                  .source())
+          .isEqualTo(ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG);
     }
   }
 

@@ -479,15 +479,17 @@ class SqlRecoveryIT {
 
   /** A restored cluster has another ID, but the same topic IDs. */
   @Test
-  void queryDoesNotContinueOnAnotherCluster() throws Exception {
+  void queryIsRecoveredOnAnotherCluster() throws Exception {
     String id = pausedCount("RESTORED");
     Files.writeString(file("cluster.id"), "the-original-cluster");
     server.produce("in_RESTORED", "k", "{}");
 
     server.client().execute("RESUME " + id);
 
-    server.awaitFailure("RESTORED", "restored from a backup");
-    assertThat(numbers("RESTORED")).containsExactly(1);
+    awaitNumber(2, "RESTORED");
+    assertThat(numbers("RESTORED")).containsExactly(1, 2);
+    assertThat(Files.readString(server.directory().log()))
+        .contains(id + " is recovered from the beginning");
   }
 
   @Test

@@ -21,13 +21,17 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeDelegationTokenOptions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
@@ -392,5 +396,42 @@ class SqlSecurityIT {
                 "SELECT * FROM secrets"))
         .contains("authoriz")
         .doesNotContain("classified");
+  }
+
+  @Test
+  void compactionPreventsARebuildWithoutDescribeConfigs() throws Exception {
+    SqlClient client = createUser("noa");
+    allow("noa", AclOperation.READ, ResourceType.TOPIC, "events");
+    admin.createTopics(List.of(new NewTopic("events", 1, (short) 1))).all().get();
+    server.produce("events", "a", "{\"v\":1}", "a", "{\"v\":2}");
+    String sum =
+        "CREATE OR REPLACE TABLE noa_sum WITH (KAFKA_TOPIC = 'noa_sum') AS SELECT k, SUM(v) AS s"
+            + " FROM noa_events WHERE v > %d GROUP BY k";
+    client.execute(
+        "CREATE STREAM noa_events (k STRING KEY, v INT) WITH (KAFKA_TOPIC = 'events', VALUE_FORMAT"
+            + " = 'JSON'); "
+            + sum.formatted(0));
+    assertThat(client.apply(sum.formatted(1), true).findPath("change").asText())
+        .isEqualTo("rebuild");
+
+    admin
+        .incrementalAlterConfigs(
+            Map.of(
+                new ConfigResource(ConfigResource.Type.TOPIC, "events"),
+                Stream.of(
+                        new ConfigEntry("cleanup.policy", "compact"),
+                        new ConfigEntry("max.compaction.lag.ms", "1"))
+                    .map(entry -> new AlterConfigOp(entry, AlterConfigOp.OpType.SET))
+                    .toList()))
+        .all()
+        .get();
+    Await.await("the topic is compacted")
+        .atMost(Duration.ofMinutes(2))
+        .pollInterval(Duration.ofSeconds(1))
+        .until(() -> server.consume("events").size() == 1);
+
+    assertThatThrownBy(() -> client.apply(sum.formatted(1), true))
+        .hasMessageContaining("compaction has removed records");
+    client.execute("DROP TABLE noa_sum");
   }
 }

@@ -40,9 +40,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores what users have defined in a compacted topic with one partition. A key is {@code
- * source/NAME}, {@code type/NAME}, {@code query/ID}, {@code position/UUID}, {@code dropped/TOPIC}
- * or {@code server/ID}, and a value is JSON with a {@code version}. The topic is created by the
- * first write. This class is thread-safe.
+ * source/NAME}, {@code type/NAME}, {@code query/ID}, {@code position/UUID}, {@code backup/UUID},
+ * {@code dropped/TOPIC} or {@code server/ID}, and a value is JSON with a {@code version}. The topic
+ * is created by the first write. This class is thread-safe.
  */
 public final class Metastore implements AutoCloseable {
 
@@ -55,6 +55,7 @@ public final class Metastore implements AutoCloseable {
   private static final String QUERY = "query/";
   private static final String DROPPED = "dropped/";
   private static final String SERVER = "server/";
+  private static final String BACKUP = "backup/";
 
   private static final JsonMapper JSON =
       JsonMapper.builder()
@@ -69,6 +70,7 @@ public final class Metastore implements AutoCloseable {
    * The content of the store at one moment. The maps are sorted by name.
    *
    * @param servers the process that has most recently claimed each data directory, by server ID
+   * @param backups the newest backup of each query, by its UUID
    * @param unreadable the keys of the entries that this release cannot read
    */
   public record Snapshot(
@@ -77,10 +79,12 @@ public final class Metastore implements AutoCloseable {
       Map<String, StoredQuery> queries,
       Map<String, DroppedTable> dropped,
       Map<String, StoredServer> servers,
+      Map<String, StoredBackup> backups,
       Set<String> unreadable) {
 
     private static Snapshot empty() {
       return new Snapshot(
+          new TreeMap<>(),
           new TreeMap<>(),
           new TreeMap<>(),
           new TreeMap<>(),
@@ -97,7 +101,21 @@ public final class Metastore implements AutoCloseable {
           new TreeMap<>(queries),
           dropped,
           servers,
+          backups,
           unreadable);
+    }
+
+    /** Returns the query with a UUID. */
+    public Optional<StoredQuery> query(String uuid) {
+      return queries.values().stream().filter(query -> query.uuid().equals(uuid)).findFirst();
+    }
+
+    /** Returns the unfinished rebuild that replaces a query. */
+    public Optional<StoredQuery> successor(StoredQuery query) {
+      return queries.values().stream()
+          .filter(
+              other -> other.rebuilds() && other.predecessor().equals(Optional.of(query.uuid())))
+          .findFirst();
     }
 
     /** Returns the names of the streams and tables whose entries cannot be read. */
@@ -191,6 +209,7 @@ public final class Metastore implements AutoCloseable {
           case QUERY -> parsed.queries().put(name, JSON.treeToValue(value, StoredQuery.class));
           case DROPPED -> parsed.dropped().put(name, JSON.treeToValue(value, DroppedTable.class));
           case SERVER -> parsed.servers().put(name, JSON.treeToValue(value, StoredServer.class));
+          case BACKUP -> parsed.backups().put(name, JSON.treeToValue(value, StoredBackup.class));
           case QueryPositions.KEY -> {} // Only the nodes read them.
           default -> throw new IOException("its kind is unknown");
         }
@@ -228,9 +247,27 @@ public final class Metastore implements AutoCloseable {
     write(DROPPED + topic, table);
   }
 
-  /** Stores the positions of a query, or removes them if {@code positions} is null. */
-  public void putPositions(StoredQuery query, @Nullable QueryPositions positions) {
+  /** Stores the positions of a query. */
+  public void putPositions(StoredQuery query, QueryPositions positions) {
     write(QueryPositions.KEY + query.uuid(), positions);
+  }
+
+  /** Stores the newest backup of a query. */
+  public void putBackup(StoredQuery query, StoredBackup backup) {
+    write(BACKUP + query.uuid(), backup);
+  }
+
+  /** Removes the entries about the checkpoints of a query that no longer exists. */
+  public void forgetCheckpoints(StoredQuery query) {
+    write(QueryPositions.KEY + query.uuid(), null);
+    if (read().backups().containsKey(query.uuid())) {
+      write(BACKUP + query.uuid(), null);
+    }
+  }
+
+  /** Returns the ID of the cluster that has the topic. */
+  public String clusterId() {
+    return cluster.id();
   }
 
   /** Stores the process that uses a data directory. */

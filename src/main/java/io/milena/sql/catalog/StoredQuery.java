@@ -140,6 +140,26 @@ public record StoredQuery(
     return phase() != Rebuild.Phase.DONE;
   }
 
+  /** Returns whether the query computes the state with which it will continue another's stream. */
+  public boolean takesOverStream() {
+    return rebuilds() && sink.kind() == Definition.Kind.STREAM && predecessor().isPresent();
+  }
+
+  /** Returns the UUID of the query that this one replaces or has replaced. */
+  public Optional<String> predecessor() {
+    return Optional.ofNullable(rebuild).map(Rebuild::predecessor);
+  }
+
+  /** Returns the input up to which the query only computes its state. */
+  public Optional<Cut> cut() {
+    return Optional.ofNullable(rebuild).map(Rebuild::cut);
+  }
+
+  /** Returns a copy of a rebuild with another cut. */
+  public StoredQuery at(Cut cut) {
+    return rebuilding(Objects.requireNonNull(rebuild).at(cut), startOffsets);
+  }
+
   /** Returns whether the readers of the sink depend on this query, and not on its predecessor. */
   public boolean feedsSink() {
     return phase() != Rebuild.Phase.BUILDING && phase() != Rebuild.Phase.ABANDONED;
@@ -149,7 +169,8 @@ public record StoredQuery(
   public boolean needsJob() {
     return !isPaused
         && switch (phase()) {
-          case BUILDING, FINISHING, DONE -> true;
+          case BUILDING, FINISHING -> !takesOverStream() || cut().isPresent();
+          case DONE -> true;
           case STOPPING, COPYING, COPIED, ABANDONED -> false;
         };
   }
@@ -164,7 +185,7 @@ public record StoredQuery(
 
   /** Returns the topic to which the job sends the records that it has encoded for the sink. */
   public String writtenTopic() {
-    return rebuilds() ? stagingTopic() : sink.topic();
+    return rebuilds() && !takesOverStream() ? stagingTopic() : sink.topic();
   }
 
   /** Returns a copy with the identity and the settings of the query that it replaces. */
@@ -189,9 +210,14 @@ public record StoredQuery(
 
   /** Returns a copy that belongs to another server. */
   public StoredQuery on(String server) {
+    return on(server, uuid);
+  }
+
+  /** Returns a copy that has the checkpoints and the transactions of another UUID on a server. */
+  public StoredQuery on(String server, String otherUuid) {
     return new StoredQuery(
         id,
-        uuid,
+        otherUuid,
         server,
         owner,
         statement,

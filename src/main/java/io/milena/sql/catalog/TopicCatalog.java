@@ -149,11 +149,10 @@ public final class TopicCatalog implements Catalog {
               name, isCompacted, cluster.sample(topic, SAMPLED_RECORDS), cluster.schemas());
       if (inferred.kind() == Definition.Kind.TABLE
           && !isCompacted
-          && topic.operations().contains(AclOperation.DESCRIBE_CONFIGS)
           && cluster.startOffsets(topic.partitions()).values().stream()
               .anyMatch(start -> start > 0)) {
         throw new StatementException(
-            "Topic '%s' is a captured table, but it is not compacted and has lost its oldest records, so rows can be missing. Set its cleanup.policy to compact and take a new snapshot, or declare it with CREATE TABLE to read the remaining rows."
+            "Topic '%s' is a captured table, but it is not known to be compacted and has lost its oldest records, so rows can be missing. Set its cleanup.policy to compact and take a new snapshot, or declare it with CREATE TABLE to read the remaining rows."
                 .formatted(name));
       }
       return inferred;

@@ -121,6 +121,9 @@ final class EntityText {
           query.path("engine").asText("-"),
           query.path("parallelism").asText("-"));
 
+      if (query.has("parallelismLimit")) {
+        failures.add(query.path("parallelismLimit").asText());
+      }
       if (query.has("rebuild")) {
         failures.add(
             "%s rebuilds %s, and is in the phase %s."

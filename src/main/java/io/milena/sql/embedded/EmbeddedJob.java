@@ -107,4 +107,9 @@ final class EmbeddedJob implements RunningJob {
   public CompletableFuture<?> suspend(Location directory) {
     return cluster.stopWithSavepoint(id, directory.url(), false, SavepointFormatType.NATIVE);
   }
+
+  @Override
+  public CompletableFuture<String> savepoint(Location directory) {
+    return cluster.triggerSavepoint(id, directory.url(), false, SavepointFormatType.NATIVE);
+  }
 }

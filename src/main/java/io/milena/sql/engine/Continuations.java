@@ -4,7 +4,6 @@ import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Position;
-import io.milena.sql.model.SqlException;
 import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Routine;
 import io.milena.sql.plan.Scan;
@@ -80,47 +79,30 @@ record Continuations(PersistentQueries persistent, Descriptions descriptions) {
   }
 
   /**
-   * Returns a query that writes a stream from the offsets at which its predecessor stops. The rows
-   * of a stream cannot be taken back, so a rebuild would repeat them.
-   *
-   * @throws SqlException if the checkpoint does not suit the query
+   * Returns a query that continues a stream at the checkpoint of its predecessor, or empty if it
+   * needs a {@link StreamRebuild}.
    */
-  StoredQuery ofStream(
+  Optional<StoredQuery> ofStream(
       Request request,
       StoredQuery previous,
       StoredQuery query,
       Translation translation,
       Position position) {
-    Optional<StoredQuery> reworded =
-        reworded(previous, query, translation)
-            .filter(same -> same.sources().equals(query.sources()));
-    String obstacle = null;
     boolean isDrafted =
         request.session().isDryRun()
             && persistent.status(previous, request.cluster()).state() == QueryStatus.State.STARTING;
     if (!isDrafted && !persistent.isLocal(previous)) {
-      obstacle = "this server lacks its checkpoints";
-    } else if (reworded.isPresent()) {
-      return reworded.get();
-    } else if (!previous.sink().topic().equals(query.sink().topic())
-        || !offsetsOf(previous, QueryRun.translate(previous))
-            .equals(offsetsOf(query, translation))) {
-      obstacle = "the new one does not read the same streams and write the same topic";
-    } else if (!hasSameState(request, previous, query, translation)) {
-      obstacle =
-          "the new one needs other state: only the select list can change, and it can only use"
-              + " columns that the state has";
+      throw StreamRebuild.rejection(previous, "this server lacks its checkpoints", position);
     }
-    if (obstacle != null) {
-      throw new SqlException(
-          position,
-          "Query %s cannot be replaced without repeating or skipping rows of its stream, because %s."
-              .formatted(previous.id(), obstacle),
-          "Create the new query under another name, move the readers to it, and then TERMINATE "
-              + previous.id()
-              + ".");
-    }
-    return query.replacing(previous);
+    return reworded(previous, query, translation)
+        .filter(same -> same.sources().equals(query.sources()))
+        .or(() ->
+            previous.sink().topic().equals(query.sink().topic())
+                    && offsetsOf(previous, QueryRun.translate(previous))
+                        .equals(offsetsOf(query, translation))
+                    && hasSameState(request, previous, query, translation)
+                ? Optional.of(query.replacing(previous))
+                : Optional.empty());
   }
 
   /** Returns what identifies the offsets in a checkpoint. A lookup has none. */

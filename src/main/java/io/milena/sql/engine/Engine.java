@@ -33,6 +33,7 @@ public final class Engine implements AutoCloseable {
   private final Metastore metastore;
   private final PersistentQueries persistent;
   private final Rebuilds rebuilds;
+  private final QueryBackups backups;
   private final ClientQueries queries;
   private final Definitions definitions;
   private final Descriptions descriptions;
@@ -55,6 +56,7 @@ public final class Engine implements AutoCloseable {
     this.queries = new ClientQueries(flink, tables, persistent);
     this.descriptions = new Descriptions(tables, persistent);
     this.rebuilds = new Rebuilds(metastore, persistent, tables, users);
+    this.backups = new QueryBackups(host, metastore, persistent, users);
     this.definitions = new Definitions(metastore, persistent, rebuilds, tables, descriptions);
   }
 
@@ -208,6 +210,7 @@ public final class Engine implements AutoCloseable {
   /** Stops the persistent queries with savepoints. */
   @Override
   public void close() {
+    backups.close();
     rebuilds.close();
     persistent.close();
   }

@@ -74,8 +74,11 @@ final class Entities {
         ? rebuild(
             request,
             query,
-            "would be rebuilt from its sources. The rows that the new query does not produce would"
-                + " then be deleted.")
+            query.sink().kind() == Definition.Kind.STREAM
+                ? "would keep its rows. The state of the new query would be rebuilt from its"
+                      + " sources, and it would continue where the old one stops."
+                : "would be rebuilt from its sources. The rows that the new query does not produce"
+                      + " would then be deleted.")
         : rebuild(
                 request,
                 query,
@@ -194,6 +197,9 @@ final class Entities {
     Placement placement = status.placement();
     if (placement != null) {
       entity.put("engine", placement.engine()).put("parallelism", placement.parallelism());
+    }
+    if (status.parallelismLimit() != null) {
+      entity.put("parallelismLimit", status.parallelismLimit());
     }
     entity.putArray("sinks").add(query.sink().name());
     entity.putArray("sinkKafkaTopics").add(query.sink().topic());

@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 
@@ -51,12 +50,8 @@ record NewQueries(PersistentQueries persistent) {
       Topic topic = request.cluster().require(source.topic(), AclOperation.READ);
       topicIds.put(topic.name(), topic.id().toString());
       if (Setting.OFFSET_RESET.in(request.session().settings()).equals("latest")) {
-        Map<TopicPartition, Long> ends = request.cluster().endOffsets(topic.partitions());
         startOffsets.put(
-            topic.name(),
-            topic.partitions().stream()
-                .map(partition -> ends.getOrDefault(partition, 0L))
-                .toList());
+            topic.name(), topic.inOrder(request.cluster().endOffsets(topic.partitions())));
       }
     }
     request.cluster().find(sink.topic()).ifPresent(topic -> topic.require(AclOperation.WRITE));

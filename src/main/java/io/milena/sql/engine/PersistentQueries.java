@@ -6,19 +6,28 @@ import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.flink.PlannedJob;
+import io.milena.sql.flink.RunningJob;
 import io.milena.sql.http.QueryHealth;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.plan.Placement;
 import io.milena.sql.plan.Translation;
+import io.milena.sql.recovery.Checkpoints;
 import io.milena.sql.recovery.DirectoryClaim;
+import io.milena.sql.recovery.Location;
+import io.milena.sql.recovery.RunDirectory;
+import io.milena.sql.syntax.QueryText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -54,6 +63,8 @@ final class PersistentQueries implements AutoCloseable {
   private final Function<String, User> users;
 
   private final DirectoryClaim claim;
+  private final Recoveries recoveries;
+  private final IdleErasure erasure;
   private final Runnable onFatalError;
   private final ScheduledExecutorService supervisor =
       Executors.newScheduledThreadPool(
@@ -80,6 +91,8 @@ final class PersistentQueries implements AutoCloseable {
 
     this.graph = new QueryGraph(runs.values(), users);
     this.claim = DirectoryClaim.of(host.directory(), host.directoryId(), metastore);
+    this.recoveries = new Recoveries(host, metastore, users);
+    this.erasure = new IdleErasure(users);
     this.onFatalError = onFatalError;
     supervisor.scheduleWithFixedDelay(
         this::supervise, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
@@ -129,6 +142,9 @@ final class PersistentQueries implements AutoCloseable {
       requireClaim(metastore.read());
       if (replaced != null) {
         replaced.stop();
+        if (!QueryText.of(replaced.query().statement()).equals(QueryText.of(query.statement()))) {
+          run.checkpoints().markReplaced();
+        }
         run.checkpoints().assignTo(replaced.query(), query);
         metastore.putQuery(query.id(), query);
       }
@@ -144,7 +160,9 @@ final class PersistentQueries implements AutoCloseable {
     metastore.putQuery(query.id(), query);
     runs.put(query.uuid(), run);
     try {
-      launch(run, prepared.owner(), prepared.job());
+      if (query.needsJob()) {
+        launch(run, prepared.owner(), prepared.job());
+      }
     } catch (IOException | StatementException failure) {
       run.onFailure(failure);
     }
@@ -175,11 +193,12 @@ final class PersistentQueries implements AutoCloseable {
       var _ = host.placement(moved, 1, 0); // A query must not stop for a cluster that is missing.
     }
     update(moved);
-    return Optional.ofNullable(runs.get(query.uuid()))
-        .flatMap(QueryRun::placement)
+    Optional<QueryRun> run = find(query);
+    return run.flatMap(QueryRun::placement)
         .map(now ->
             "%s continues with the engine '%s' and the parallelism %d."
-                .formatted(query.id(), now.engine(), now.parallelism()))
+                    .formatted(query.id(), now.engine(), now.parallelism())
+                + run.flatMap(QueryRun::parallelismLimit).map(limit -> " " + limit).orElse(""))
         .orElse(query.id() + " will use this setting when it starts. See SHOW QUERIES.");
   }
 
@@ -210,7 +229,7 @@ final class PersistentQueries implements AutoCloseable {
             .cluster()
             .abortTransactions(QueryRun.transactionalIdPrefix(query));
       }
-      metastore.putPositions(query, null);
+      metastore.forgetCheckpoints(query);
     } catch (StatementException failure) {
       LOG.warn("Cannot clean up after query {}", query.id(), failure);
     }
@@ -237,9 +256,59 @@ final class PersistentQueries implements AutoCloseable {
 
   private void reconcile() {
     Metastore.Snapshot stored = metastore.read();
+    if (align(stored).isEmpty() || !holdsClaim(stored)) {
+      return;
+    }
+    // No job may start before the queries that it waits for have been recovered.
+    Set<QueryRun> failed = new HashSet<>();
+    if (recover(stored, failed)) {
+      stored = metastore.read();
+    }
+    for (StoredQuery query : inStartOrder(align(stored).values())) {
+      QueryRun run = requireNonNull(runs.get(query.uuid()));
+      if (!failed.contains(run)) {
+        reconcile(run, query, stored);
+      }
+    }
+    erasure.check(runs.values(), stored);
+  }
+
+  /** A join can do nothing before the queries that write its tables have started. */
+  private static List<StoredQuery> inStartOrder(Collection<StoredQuery> queries) {
+    return queries.stream()
+        .sorted(Comparator.comparing(query -> !query.joinedTables().isEmpty()))
+        .toList();
+  }
+
+  /**
+   * Returns whether a query was replaced. A rebuild decides about its predecessor, so it is first.
+   */
+  private boolean recover(Metastore.Snapshot stored, Set<QueryRun> failed) {
+    boolean hasChanged = false;
+    recoveries.retain(runs.keySet());
+    for (QueryRun run :
+        runs.values().stream()
+            .sorted(Comparator.comparing(each -> !each.query().rebuilds()))
+            .toList()) {
+      try {
+        stored.query(run.query().uuid()).ifPresent(run::update);
+        if (run.isIdle() && recoveries.recover(run.query())) {
+          runs.remove(run.query().uuid());
+          hasChanged = true;
+        }
+      } catch (IOException | RuntimeException failure) {
+        run.onFailure(failure);
+        failed.add(run);
+      }
+    }
+    return hasChanged;
+  }
+
+  /** Gives each query of this server a run, and returns the queries by their UUIDs. */
+  private Map<String, StoredQuery> align(Metastore.Snapshot stored) {
     Map<String, StoredQuery> own =
         stored.queries().values().stream()
-            .filter(query -> query.serverId().equals(serverId()))
+            .filter(query -> host.rootOf(query).isPresent())
             .collect(Collectors.toMap(StoredQuery::uuid, query -> query, (first, _) -> first));
     for (QueryRun run : List.copyOf(runs.values())) {
       // The checkpoints remain, because the topic may be missing only temporarily.
@@ -252,9 +321,7 @@ final class PersistentQueries implements AutoCloseable {
       }
     }
     own.forEach((uuid, query) -> runs.computeIfAbsent(uuid, _ -> newRun(query)));
-    if (!own.isEmpty() && holdsClaim(stored)) {
-      runs.forEach((uuid, run) -> reconcile(run, requireNonNull(own.get(uuid))));
-    }
+    return own;
   }
 
   /** Only the active one of the servers that share their checkpoints has persistent queries. */
@@ -277,16 +344,25 @@ final class PersistentQueries implements AutoCloseable {
     }
   }
 
-  private void reconcile(QueryRun run, StoredQuery query) {
+  private void reconcile(QueryRun run, StoredQuery query, Metastore.Snapshot stored) {
     try {
       run.update(query);
       run.check();
-      if (!query.needsJob()) {
+      if (!query.needsJob()
+          || stored
+              .successor(query)
+              .filter(next -> next.takesOverStream() && next.feedsSink())
+              .isPresent()) {
         run.stop();
       } else if (run.isIdle()) {
+        long startNanos = System.nanoTime();
 
         User owner = users.apply(query.owner());
         launch(run, owner, run.plan(owner, QueryRun.translate(query)));
+        LOG.info(
+            "Submitted query {} after {} ms",
+            query.id(),
+            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
       } else if (run.takeVerification()) {
         verify(run);
       }
@@ -326,10 +402,45 @@ final class PersistentQueries implements AutoCloseable {
    */
   synchronized boolean isLocal(StoredQuery query) {
     QueryRun run = runs.get(query.uuid());
-    return !isClosed
-        && run != null
-        && holdsClaim(metastore.read())
-        && run.checkpoints().isAssignedTo(query);
+    try {
+      return !isClosed
+          && run != null
+          && holdsClaim(metastore.read())
+          && run.checkpoints().isAssignedTo(query)
+          && !run.checkpoints().belongsToOtherCluster(metastore.clusterId());
+    } catch (IOException unavailable) {
+      throw new UncheckedIOException(unavailable);
+    }
+  }
+
+  private Optional<QueryRun> find(StoredQuery query) {
+    return Optional.ofNullable(runs.get(query.uuid()));
+  }
+
+  Checkpoints checkpoints(StoredQuery query) {
+    return host.checkpoints(query);
+  }
+
+  /** Stops the job of a query on any server, and returns its last checkpoint. */
+  synchronized Optional<Location> fence(StoredQuery query, RunDirectory next) throws IOException {
+    find(query).ifPresent(QueryRun::stop);
+    return checkpoints(query).begin(next);
+  }
+
+  /** Returns the job of this very query, once all of its sources have started. */
+  synchronized Optional<RunningJob> readingJob(StoredQuery query) {
+    return find(query)
+        .filter(run -> run.query().equals(query))
+        .flatMap(run -> run.job().filter(job -> run.isComplete(job.report())));
+  }
+
+  boolean hasFailedWithin(StoredQuery query, Duration time) {
+    return find(query).filter(run -> run.hasFailedWithin(time)).isPresent();
+  }
+
+  /** Returns whether the user has called {@link #acceptDowntime} since the query's last job. */
+  synchronized boolean acceptsDowntime(StoredQuery query) {
+    return find(query).filter(QueryRun::acceptsDowntime).isPresent();
   }
 
   /** See {@link QueryRun#isSuspended}. It is false if this process has not stopped the job. */
@@ -340,7 +451,7 @@ final class PersistentQueries implements AutoCloseable {
 
   /** Shows a failure in the status of a query. */
   synchronized void onFailure(StoredQuery query, Throwable failure) {
-    Optional.ofNullable(runs.get(query.uuid())).ifPresent(run -> run.onFailure(failure));
+    find(query).ifPresent(run -> run.onFailure(failure));
   }
 
   QueryGraph graph() {

@@ -35,11 +35,9 @@ final class QueryChecks {
               .formatted(checkpoints.directory(), START_OVER));
     }
     // A restore keeps the IDs of the topics, but takes them back to before the checkpoints.
-    if (!checkpoints.belongsToCluster(owner.cluster().id())) {
+    if (!checkpoints.belongsToCluster(owner.cluster().id()) || checkpoints.isErased()) {
       throw new StatementException(
-          "The cluster was restored from a backup, so the query's checkpoints do not match its"
-              + " topics. "
-              + START_OVER);
+          "The query's checkpoints do not match its topics, so the server is about to recover it.");
     }
     Topic sink = owner.cluster().require(query.sink().topic(), AclOperation.WRITE);
     // The query writes only the rows that change, so a new topic would lack the others.

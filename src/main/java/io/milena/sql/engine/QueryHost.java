@@ -9,6 +9,9 @@ import io.milena.sql.recovery.Checkpoints;
 import io.milena.sql.recovery.Location;
 import io.milena.sql.remote.RemoteFlink;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,22 +21,39 @@ import org.jspecify.annotations.Nullable;
  * @param directory the checkpoints in that directory
  * @param shared the checkpoints that the server shares with its standbys instead, if any
  * @param cluster the Flink session cluster, if the server has one
+ * @param history how far back a restore of the cluster can reach, or zero without {@link Backups}
  */
 public record QueryHost(
     String directoryId,
     Path directory,
     @Nullable Location shared,
     EmbeddedFlink embedded,
-    @Nullable RemoteFlink cluster) {
+    @Nullable RemoteFlink cluster,
+    Duration history) {
 
   /** Returns the {@link StoredQuery#serverId} of the queries that belong to this host. */
   public String serverId() {
     return shared == null ? directoryId : shared.url();
   }
 
+  /** Returns the directory that has the checkpoints of all queries. */
+  Location root() {
+    return shared == null ? Location.of(directory) : shared;
+  }
+
+  /** Returns the root of a query, if it is this host's or that of another cluster in its place. */
+  Optional<Location> rootOf(StoredQuery query) {
+    if (query.serverId().equals(serverId())) {
+      return Optional.of(root());
+    }
+    return shared != null
+            && query.serverId().matches(Pattern.quote(shared.parent().url()) + "/[\\w-]+")
+        ? Optional.of(new Location(query.serverId()))
+        : Optional.empty();
+  }
+
   Checkpoints checkpoints(StoredQuery query) {
-    return new Checkpoints(
-        (shared == null ? Location.of(directory) : shared).resolve(query.uuid()));
+    return new Checkpoints(root().resolve(query.uuid()));
   }
 
   /**

@@ -36,6 +36,7 @@ import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Catalog;
 import io.milena.sql.translate.ResultFormats;
+import io.milena.sql.translate.StreamTiming;
 import io.milena.sql.translate.Translator;
 import java.io.IOException;
 import java.time.Duration;
@@ -109,7 +110,7 @@ final class QueryRun {
   private int partitionsMax = 1;
 
   /** The placement that the last job was planned for, and the one that its stages could use. */
-  private Placement granted = new Placement(false, 1);
+  private volatile Placement granted = new Placement(false, 1);
 
   private volatile Placement placement = granted;
   private @Nullable RunDirectory directory;
@@ -176,6 +177,14 @@ final class QueryRun {
     };
   }
 
+  static StreamTiming timing(StoredQuery query) {
+    Statement statement = Parser.parse(Script.Entry.of(query.statement()), query.types());
+    return StreamTiming.of(
+        statement instanceof Statement.CreateAs create
+            ? create.query()
+            : ((Statement.InsertSelect) statement).query());
+  }
+
   static String transactionalIdPrefix(StoredQuery query) {
     return "milena-sql-"
         + (query.owner().equals(User.OPERATOR) ? "" : query.owner() + "-")
@@ -213,6 +222,24 @@ final class QueryRun {
     return job().map(_ -> placement);
   }
 
+  /** Returns a sentence if the job has fewer tasks than the user has set. */
+  Optional<String> parallelismLimit() {
+    String setting = Setting.PARALLELISM.in(query.properties());
+    return placement()
+        .filter(
+            now -> !setting.equals(Setting.AUTO) && now.parallelism() < Integer.parseInt(setting))
+        .map(now ->
+            "%s has %d instead of %s tasks per stage, because %s. See docs/operations/scale-sql.md."
+                .formatted(
+                    query.id(),
+                    now.parallelism(),
+                    setting,
+                    now.equals(granted)
+                        ? "the server's process gives it no more, unlike a Flink cluster"
+                        : "each partition has one reader, and the order of its rows allows no more"
+                              + " in the other stages"));
+  }
+
   /** Plans the next run, which continues at the newest checkpoint. */
   PlannedJob plan(User owner, Translation translation) throws IOException {
     directory = checkpoints.nextRun();
@@ -232,9 +259,13 @@ final class QueryRun {
             Duration.ofMillis(checkpoints.latestTimeMs().map(QueryRun::ageMs).orElse(0L)));
     JobContext next =
         new JobContext(query.id(), translation, owner.cluster(), tables, tolerance, writers);
+    query.cut().ifPresent(next::replayUpTo);
+    if (host.history().isPositive()) {
+      next.prepareForBackups();
+    }
     return JobPlanner.forTopic(
         next,
-        new Offsets(startOffsets(), Map.of()),
+        new Offsets(startOffsets(translation), Map.of()),
         new RunSettings(
             "Milena SQL " + query.id(),
             query.writtenTopic(),
@@ -268,17 +299,34 @@ final class QueryRun {
     retryNanos = System.nanoTime();
   }
 
+  boolean acceptsDowntime() {
+    return acceptsDowntime;
+  }
+
   private Duration duration(Setting setting) {
     return Duration.ofMillis(Long.parseLong(setting.in(Setting.of(query))));
   }
 
-  private Map<TopicPartition, Long> startOffsets() {
+  private Map<TopicPartition, Long> startOffsets(Translation translation) {
     Map<TopicPartition, Long> starts = new HashMap<>();
     query
         .startOffsets()
         .forEach((topic, offsets) ->
             IntStream.range(0, offsets.size())
                 .forEach(i -> starts.put(new TopicPartition(topic, i), offsets.get(i))));
+    // A query without state needs no replay. Of several scans of a topic, the earliest decides.
+    if (query.cut().isPresent() && !translation.stateful()) {
+      Map<TopicPartition, Long> earliest = new HashMap<>();
+      for (Scan scan : translation.scans()) {
+        query
+            .cut()
+            .get()
+            .of(scan.name())
+            .offsetsIn(scan.definition().topic())
+            .forEach((partition, offset) -> earliest.merge(partition, offset, Math::min));
+      }
+      starts.putAll(earliest);
+    }
     return starts;
   }
 
@@ -476,6 +524,7 @@ final class QueryRun {
   void update(StoredQuery changed) {
     if (!changed.equals(query)) {
       if (!changed.withoutProgress().equals(query.withoutProgress())
+          || !changed.cut().equals(query.cut())
           || !changed.writtenTopic().equals(query.writtenTopic())) {
         stop();
       }
@@ -541,6 +590,7 @@ final class QueryRun {
         totals.withSkipped(current.map(JobReport::skippedInTables).orElse(0L)),
         checkpointAgeMs.orElse(null),
         placement().orElse(null),
+        parallelismLimit().orElse(null),
         failure);
   }
 

@@ -13,6 +13,7 @@ import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
+import io.milena.sql.syntax.Parser;
 import io.milena.sql.syntax.QueryText;
 import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
@@ -22,6 +23,7 @@ import io.milena.sql.translate.Translator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -44,7 +46,9 @@ record QueryStatements(
         && pending.phase() != Rebuild.Phase.ABANDONED
         && request.isApplied(pending.statement())) {
       request.user().requireOwnership(pending.owner(), "Query " + pending.id());
-      return rebuilding(request, pending);
+      return pending.sink().kind() == Definition.Kind.STREAM && request.session().isDryRun()
+          ? Entities.rebuilding(request, pending)
+          : rebuilding(request, pending);
     }
     if (existing != null) {
       // A crash can have separated the entries of the source and of its query.
@@ -62,7 +66,7 @@ record QueryStatements(
         .forEach(query -> request.user().requireOwnership(query.owner(), "Query " + query.id()));
     return create.kind() == Definition.Kind.TABLE
         ? createTable(request, create, previous, pending)
-        : createStream(request, create, previous);
+        : createStream(request, create, previous, pending);
   }
 
   /** Returns the query that CREATE ... AS has started for a name, or its unfinished successor. */
@@ -113,12 +117,11 @@ record QueryStatements(
     }
     PersistentQueries.Prepared job =
         persistent.prepare(request.user(), kept == null ? query : kept, translation);
-    if (pending != null && request.session().isDryRun()) {
-      request.stored().queries().remove(pending.id());
-    } else if (pending != null) {
+    if (pending != null) {
       // Only a valid statement ends a rebuild, which may have changed the table by then.
       new RowCodec(query.sink(), request.cluster().schemas()).checkRegistration();
-      rebuilds.abandon(pending);
+    }
+    if (abandons(request, pending)) {
       ObjectNode result = createAs(request.again(sources.metastore()), create);
       return kept != null && !result.has(Entities.PENDING)
           ? Entities.replaced(request, Entities.label(kept.sink()), kept.id())
@@ -147,8 +150,12 @@ record QueryStatements(
   }
 
   private ObjectNode createStream(
-      Request request, Statement.CreateAs create, @Nullable StoredQuery previous)
+      Request request,
+      Statement.CreateAs create,
+      @Nullable StoredQuery previous,
+      @Nullable StoredQuery pending)
       throws InterruptedException {
+    requireNoRecovery(pending, create.position());
     StoredSource existing = request.stored().sources().get(create.name().name());
     Translation translation = translate(request, create, versionOf(previous));
     boolean isUpgrade = false;
@@ -166,7 +173,7 @@ record QueryStatements(
     if (previous != null) {
       Map<String, String> settings = new TreeMap<>(query.properties());
       settings.putAll(previous.properties());
-      query = continuations.ofStream(request, previous, query, translation, create.position());
+      query = replacement(request, previous, query, translation, create.position());
       query = isUpgrade ? query.withProperties(settings) : query;
     } else if (query.startOffsets().isEmpty()
         && SinkTopics.hasRecords(request.cluster(), stream.topic())) {
@@ -178,8 +185,77 @@ record QueryStatements(
               + " nevertheless, declare a stream on the topic and use INSERT INTO ... SELECT.");
     }
     PersistentQueries.Prepared job = persistent.prepare(request.user(), query, translation);
+    if (abandons(request, pending)) {
+      ObjectNode result = createAs(request.again(sources.metastore()), create);
+      return query.rebuilds() || result.has(Entities.PENDING)
+          ? result
+          : Entities.replaced(request, Entities.label(stream), query.id());
+    }
     prepareSink(request, create, translation);
-    return start(request, job, previous != null);
+    return query.rebuilds() ? takeOver(request, job) : start(request, job, previous != null);
+  }
+
+  /** A stream's query that is recovered has no predecessor at which another one could continue. */
+  private static void requireNoRecovery(@Nullable StoredQuery pending, Position position) {
+    if (pending != null && !pending.takesOverStream()) {
+      throw new SqlException(
+          position,
+          "Query %s is being recovered after a restore.".formatted(pending.id()),
+          "Try again when SHOW QUERIES no longer lists the rebuild.");
+    }
+  }
+
+  /** Ends an earlier rebuild, and returns whether the stored queries may have changed. */
+  private boolean abandons(Request request, @Nullable StoredQuery pending)
+      throws InterruptedException {
+    if (pending == null) {
+      return false;
+    } else if (request.session().isDryRun()) {
+      request.stored().queries().remove(pending.id());
+      return false;
+    }
+    rebuilds.abandon(pending);
+    return true;
+  }
+
+  /** Returns a query that continues a stream, either at the checkpoint or as a rebuild. */
+  private StoredQuery replacement(
+      Request request,
+      StoredQuery previous,
+      StoredQuery query,
+      Translation translation,
+      Position position) {
+    return continuations
+        .ofStream(request, previous, query, translation, position)
+        .orElseGet(() ->
+            new StreamRebuild(
+                    request,
+                    previous,
+                    query,
+                    translation,
+                    Objects.requireNonNullElse(
+                        persistent.status(previous, request.cluster()).delayMs(), 0L),
+                    position)
+                .successor());
+  }
+
+  private ObjectNode takeOver(Request request, PersistentQueries.Prepared job)
+      throws InterruptedException {
+    StoredQuery query = job.query();
+    if (request.session().isDryRun()) {
+      request
+          .stored()
+          .queries()
+          .values()
+          .removeIf(other -> query.predecessor().equals(Optional.of(other.uuid())));
+      request.stored().queries().put(query.id(), query.in(Rebuild.Phase.DONE));
+      if (!isInsert(query)) {
+        sources.store(request, StoredSource.of(query));
+      }
+    } else {
+      start(request, job);
+    }
+    return Entities.rebuilding(request, query);
   }
 
   /**
@@ -263,20 +339,28 @@ record QueryStatements(
       throws InterruptedException {
     Optional<StoredQuery> applied =
         request.queries().stream()
-            .filter(other -> request.isApplied(other.statement()))
+            .filter(other ->
+                request.isApplied(other.statement())
+                    && other.phase() != Rebuild.Phase.ABANDONED
+                    && request.stored().successor(other).isEmpty())
             .findFirst();
     if (applied.isPresent()) {
-      return Entities.unchanged(request, "Query " + applied.get().id(), applied.get().id());
+      return applied.get().rebuilds()
+          ? Entities.rebuilding(request, applied.get())
+          : Entities.unchanged(request, "Query " + applied.get().id(), applied.get().id());
     }
     String id =
         insert.queryId() == null
             ? NewQueries.nextId(request, "INSERTQUERY")
             : insert.queryId().toUpperCase(Locale.ROOT);
-    StoredQuery previous = request.stored().queries().get(id);
+    StoredQuery previous = named(request, id, false);
+    StoredQuery pending = named(request, id, true);
+    requireNoRecovery(pending, insert.position());
     if (previous != null
         && (request.session().purpose() == Session.Purpose.EXECUTE
             || !isInsert(previous)
-            || request.session().applies(previous.statement()))) {
+            || (request.session().applies(previous.statement())
+                && !request.isApplied(previous.statement())))) {
       throw new SqlException(
           insert.position(),
           "Query " + id + " already exists.",
@@ -285,19 +369,47 @@ record QueryStatements(
     Translation translation = Translator.insertInto(insert, versionOf(previous), request.catalog());
     Definition target = requireNonNull(translation.sink()).definition();
     SinkTopics.requireWritable(request, target, insert.position());
-    StoredQuery query = queries.create(request, id, translation, insert.position());
+    StoredQuery query =
+        queries.create(
+            request,
+            previous == null ? id : NewQueries.nextId(request, id),
+            translation,
+            insert.position());
     if (previous != null) {
       request.user().requireOwnership(previous.owner(), "Query " + id);
-      query = continuations.ofStream(request, previous, query, translation, insert.position());
+      query = replacement(request, previous, query, translation, insert.position());
     } else if (request.session().purpose() != Session.Purpose.EXECUTE) {
       requireNoEarlierVersion(request, query, insert.position());
     }
     PersistentQueries.Prepared job = persistent.prepare(request.user(), query, translation);
+    if (pending != null) {
+      request.user().requireOwnership(pending.owner(), "Query " + pending.id());
+    }
+    if (abandons(request, pending)) {
+      return insertInto(request.again(sources.metastore()), insert);
+    }
     SinkTopics.registerSchemas(request, target);
+    if (query.rebuilds()) {
+      return takeOver(request, job);
+    }
     start(request, job);
     return previous == null
         ? Entities.created(request, "Query " + id, id)
-        : Entities.replaced(request, "Query " + id, id);
+        : Entities.replaced(request, "Query " + query.id(), query.id());
+  }
+
+  /** Returns the query with an ID. A rebuild has a suffix, but its statement still has that ID. */
+  private static @Nullable StoredQuery named(Request request, String id, boolean rebuilds) {
+    return request.stored().queries().values().stream()
+        .filter(query -> query.rebuilds() == rebuilds)
+        .filter(query ->
+            query.id().equals(id)
+                || (query.id().startsWith(id + "_")
+                    && Parser.parse(Script.Entry.of(query.statement()), query.types())
+                        instanceof Statement.InsertSelect insert
+                    && id.equalsIgnoreCase(insert.queryId())))
+        .findFirst()
+        .orElse(null);
   }
 
   /**

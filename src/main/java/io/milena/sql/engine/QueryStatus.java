@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param delayMs the age of the oldest of those records, or null if that is unknown
  * @param checkpointAgeMs the age of the newest checkpoint, or null if there is none
  * @param placement where its job runs, or null if it has none
+ * @param parallelismLimit a sentence if the job has fewer tasks than the user has set
  * @param failure the most recent failure since the server started, even if the query has recovered
  */
 record QueryStatus(
@@ -25,6 +26,7 @@ record QueryStatus(
     QueryTotals totals,
     @Nullable Long checkpointAgeMs,
     @Nullable Placement placement,
+    @Nullable String parallelismLimit,
     @Nullable Failure failure) {
 
   /** The states of a query. */
@@ -43,7 +45,7 @@ record QueryStatus(
   record Failure(long timeMs, String message) {}
 
   static QueryStatus of(State state) {
-    return new QueryStatus(state, null, null, 0, QueryTotals.NONE, null, null, null);
+    return new QueryStatus(state, null, null, 0, QueryTotals.NONE, null, null, null, null);
   }
 
   /** Omits the failure, which can quote records. */

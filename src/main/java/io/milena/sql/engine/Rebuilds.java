@@ -5,12 +5,13 @@ import io.milena.sql.catalog.Rebuild.Phase;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.catalog.StoredSource;
 import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.StagingCopy;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
-import io.milena.sql.kafka.TableCopy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -112,7 +113,12 @@ final class Rebuilds implements AutoCloseable {
 
   private void advance(StoredQuery query) throws InterruptedException {
     try {
-      RebuildSteps.advance(query.phase(), new Steps(query));
+      if (query.takesOverStream()
+          && (query.phase() == Phase.BUILDING || query.phase() == Phase.FINISHING)) {
+        new StreamHandover(metastore, persistent, this).advance(query);
+      } else {
+        RebuildSteps.advance(query.phase(), new Steps(query));
+      }
       failures.remove(query.uuid());
     } catch (CancellationException _) {
       failures.remove(query.uuid());
@@ -123,9 +129,24 @@ final class Rebuilds implements AutoCloseable {
   }
 
   private Optional<StoredQuery> find(String uuid) {
-    return metastore.read().queries().values().stream()
-        .filter(query -> query.uuid().equals(uuid))
-        .findFirst();
+    return metastore.read().query(uuid);
+  }
+
+  /** Returns whether this server should still work on a query as it is. */
+  boolean isCurrent(StoredQuery query) {
+    return !scanner.isShutdown() && find(query.uuid()).equals(Optional.of(query));
+  }
+
+  /** Stores a changed rebuild and returns it, unless the stored one is no longer as expected. */
+  synchronized Optional<StoredQuery> replace(StoredQuery expected, StoredQuery changed) {
+    if (!isCurrent(expected)) {
+      return Optional.empty();
+    }
+    if (changed.phase() != expected.phase()) {
+      LOG.info("The rebuild by query {} is now {}", changed.id(), changed.phase());
+    }
+    persistent.update(changed);
+    return Optional.of(changed);
   }
 
   private StoredQuery require(StoredQuery query) {
@@ -160,7 +181,7 @@ final class Rebuilds implements AutoCloseable {
             : failures.get(query.uuid());
     if (failure != null) {
       throw new StatementException(
-          "Query %s, which rebuilds %s, has failed, and is retried until you correct the statement or run TERMINATE %s. The table keeps its rows. %s"
+          "Query %s, which rebuilds %s, has failed, and is retried until you correct the statement or run TERMINATE %s. The result keeps its rows. %s"
               .formatted(query.id(), query.sink().name(), query.id(), failure));
     }
   }
@@ -236,10 +257,15 @@ final class Rebuilds implements AutoCloseable {
 
     @Override
     public void retirePredecessor() {
-      Optional.ofNullable(Objects.requireNonNull(query.rebuild()).predecessor())
+      query
+          .predecessor()
           .flatMap(Rebuilds.this::find)
           .ifPresent(predecessor -> {
-            setPaused(predecessor, true);
+            if (query.takesOverStream()) {
+              setPaused(query, predecessor.isPaused());
+            } else {
+              setPaused(predecessor, true);
+            }
             // Termination only tries this, but an open transaction would block the copy.
             if (QueryRun.isExactlyOnce(predecessor)) {
               cluster().abortTransactions(QueryRun.transactionalIdPrefix(predecessor));
@@ -256,17 +282,35 @@ final class Rebuilds implements AutoCloseable {
     @Override
     public void copy() throws IOException {
       users.apply(query.owner()).requireExistence();
-      new TableCopy(
+      StagingCopy copy =
+          new StagingCopy(
               cluster(),
               cluster().require(query.sink().topic(), AclOperation.WRITE),
               QueryRun.isExactlyOnce(query)
-                  ? new TableCopy.Transactions(
+                  ? new StagingCopy.Transactions(
                       QueryRun.transactionalIdPrefix(query) + "-copy",
                       Duration.ofMillis(
                           Long.parseLong(Setting.TRANSACTION_TIMEOUT.in(query.properties()))))
                   : null,
-              () -> inSamePhase().filter(persistent::isLocal).isPresent())
-          .from(staging.require(query));
+              () -> inSamePhase().filter(persistent::isLocal).isPresent());
+      List<Long> offsets = Objects.requireNonNull(query.rebuild()).sinkOffsets();
+      if (offsets == null) {
+        copy.toTable(staging.require(query));
+      } else {
+        copy.toStream(
+            staging.require(query),
+            offsets,
+            Recoveries.trust(query, metastore.read()),
+            this::requireToleratedDoubt);
+      }
+    }
+
+    private void requireToleratedDoubt(String cause) {
+      if (QueryRun.isExactlyOnce(query) && !persistent.acceptsDowntime(query)) {
+        throw new StatementException(
+            "The cluster was restored from a backup, and it is unknown which of its rows %s has, because %s. To append the rows that it lacks in this form, which can repeat or omit some, run SET 'errors.tolerance' = 'all'; RESUME %s;"
+                .formatted(query.sink().name(), cause, query.id()));
+      }
     }
 
     private Optional<StoredQuery> inSamePhase() {
@@ -275,6 +319,12 @@ final class Rebuilds implements AutoCloseable {
 
     @Override
     public void publish() {
+      if (query.takesOverStream()) {
+        retirePredecessor();
+      }
+      if (QueryStatements.isInsert(query)) {
+        return;
+      }
       Metastore.Snapshot stored = metastore.read();
       StoredSource old = stored.sources().get(query.sink().name());
       metastore.putSource(query.sink().name(), StoredSource.of(query));
@@ -306,11 +356,7 @@ final class Rebuilds implements AutoCloseable {
     @Override
     public void store(Phase next) {
       synchronized (Rebuilds.this) {
-        inSamePhase()
-            .ifPresent(current -> {
-              LOG.info("The rebuild by query {} is now {}", query.id(), next);
-              persistent.update(current.in(next));
-            });
+        var _ = inSamePhase().flatMap(current -> replace(current, current.in(next)));
       }
     }
   }

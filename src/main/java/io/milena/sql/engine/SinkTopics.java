@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.TopicConfig;
 
 /** Prepares the topics and the schemas that streams and tables are written to. */
@@ -69,7 +70,11 @@ final class SinkTopics {
     if (sink.retentionMs() != null
         && !sink.retentionMs()
             .toString()
-            .equals(request.cluster().config(existing).get(TopicConfig.RETENTION_MS_CONFIG))) {
+            .equals(
+                request
+                    .cluster()
+                    .config(existing.require(AclOperation.DESCRIBE_CONFIGS))
+                    .get(TopicConfig.RETENTION_MS_CONFIG))) {
       throw new SqlException(
           position,
           "Topic '%s' exists with another retention.".formatted(existing.name()),

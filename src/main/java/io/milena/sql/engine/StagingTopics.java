@@ -4,6 +4,7 @@ import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.Topic;
+import io.milena.sql.model.Definition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +64,13 @@ record StagingTopics(Function<String, User> users) {
     Topic table = cluster.require(query.sink().topic(), AclOperation.WRITE);
     Map<String, String> config = new HashMap<>(cluster.config(table));
     config.keySet().retainAll(LIMITS);
-    config.put(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT);
+    if (query.sink().kind() == Definition.Kind.TABLE) {
+      config.put(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT);
+    } else {
+      config.put(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE);
+      config.put(TopicConfig.RETENTION_MS_CONFIG, "-1");
+      config.put(TopicConfig.RETENTION_BYTES_CONFIG, "-1");
+    }
     Topic staging =
         cluster.ensure(
             new NewTopic(query.stagingTopic(), table.partitionCount(), (short) table.replicas())
@@ -114,6 +121,9 @@ record StagingTopics(Function<String, User> users) {
 
   /** Deletes the topic if it exists. */
   void delete(StoredQuery query) {
+    if (query.takesOverStream()) {
+      return;
+    }
     try {
       delete(owner(query), query);
     } catch (StatementException failure) {

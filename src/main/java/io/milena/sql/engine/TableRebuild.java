@@ -202,7 +202,9 @@ record TableRebuild(
           new Rebuild(
               Rebuild.Phase.BUILDING,
               topic.id().toString(),
-              predecessor == null ? null : predecessor.uuid());
+              predecessor == null ? null : predecessor.uuid(),
+              null,
+              null);
       persistent.start(
           persistent.prepare(request.user(), placed().rebuilding(rebuild, starts), translation));
     } catch (StatementException failure) {

@@ -1,6 +1,10 @@
 package io.milena.sql.flink;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.sql.kafka.StatementException;
+import io.milena.sql.kafka.Topic;
+import io.milena.sql.model.Definition;
 import io.milena.sql.recovery.CommitLog;
 import io.milena.sql.recovery.RunDirectory;
 import java.io.IOException;
@@ -12,6 +16,7 @@ import java.util.Optional;
 import org.apache.flink.api.connector.sink2.Committer;
 import org.apache.flink.api.connector.sink2.Committer.CommitRequest;
 import org.apache.flink.api.connector.sink2.CommitterInitContext;
+import org.apache.flink.api.connector.sink2.SinkWriter;
 import org.apache.flink.api.connector.sink2.WriterInitContext;
 import org.apache.flink.connector.kafka.sink.KafkaCommittable;
 import org.apache.flink.connector.kafka.sink.KafkaWriterState;
@@ -21,6 +26,7 @@ import org.apache.flink.table.data.RowData;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -57,9 +63,72 @@ record CheckedKafkaSink(String jobId, RunDirectory run, String idPrefix, Quietly
     // Without the lease, the open transactions could be those of a later run.
     run.requireLease();
     JobContext.of(jobId).cluster().abortTransactions(idPrefix);
-    QuietlyClosingSink.Writer writer = sink.restoreWriter(context, state);
+    WriterState.Written first = new WriterState.Written(-1, (short) 0, ends(JobContext.of(jobId)));
+    QuietlyClosingSink.Writer writer =
+        sink.restoreWriter(
+            context,
+            state.stream()
+                .filter(each -> each.getTransactionalIdPrefix().equals(idPrefix))
+                .toList());
     closeAdmin(writer.writer());
-    return writer;
+    return new NotingWriter(writer, JobContext.of(jobId), first);
+  }
+
+  /** Only the backups of a stream need these offsets, which cost a checkpoint two requests. */
+  private static List<Long> ends(JobContext job) {
+    Definition sink = requireNonNull(job.translation().sink()).definition();
+    if (sink.kind() == Definition.Kind.TABLE || !job.hasBackups()) {
+      return List.of();
+    }
+    Topic topic = job.cluster().require(sink.topic(), AclOperation.WRITE);
+    return topic.inOrder(job.cluster().highWatermarks(topic.partitions()));
+  }
+
+  /** Adds what it has {@linkplain WriterState.Written written} to each checkpoint. */
+  private static final class NotingWriter
+      implements PrecommittingStatefulSinkWriter<RowData, KafkaWriterState, KafkaCommittable> {
+    private final QuietlyClosingSink.Writer writer;
+    private final JobContext job;
+    private WriterState.Written written;
+
+    NotingWriter(QuietlyClosingSink.Writer writer, JobContext job, WriterState.Written first) {
+      this.writer = writer;
+      this.job = job;
+      this.written = first;
+    }
+
+    @Override
+    public void write(RowData row, SinkWriter.Context context)
+        throws IOException, InterruptedException {
+      writer.write(row, context);
+    }
+
+    @Override
+    public void flush(boolean endOfInput) throws IOException, InterruptedException {
+      writer.flush(endOfInput);
+    }
+
+    /** The rows have been flushed, and the writer sends no others before this returns. */
+    @Override
+    public Collection<KafkaCommittable> prepareCommit() throws IOException, InterruptedException {
+      Collection<KafkaCommittable> transactions = writer.prepareCommit();
+      for (KafkaCommittable each : transactions) {
+        written = new WriterState.Written(each.getProducerId(), each.getEpoch(), ends(job));
+      }
+      return transactions;
+    }
+
+    @Override
+    public List<KafkaWriterState> snapshotState(long checkpointId) throws IOException {
+      return writer.snapshotState(checkpointId).stream()
+          .<KafkaWriterState>map(state -> new WriterState(state, written))
+          .toList();
+    }
+
+    @Override
+    public void close() {
+      writer.close();
+    }
   }
 
   /**
@@ -80,7 +149,7 @@ record CheckedKafkaSink(String jobId, RunDirectory run, String idPrefix, Quietly
 
   @Override
   public SimpleVersionedSerializer<KafkaWriterState> getWriterStateSerializer() {
-    return sink.getWriterStateSerializer();
+    return new WriterState.Serializer(sink.getWriterStateSerializer());
   }
 
   @Override
@@ -94,11 +163,15 @@ record CheckedKafkaSink(String jobId, RunDirectory run, String idPrefix, Quietly
 
     CommitLog log = new CommitLog(run);
     return new CheckedCommitter(
-        sink.createCommitter(context), run, log, JobContext.of(jobId).cluster().admin());
+        sink.createCommitter(context), idPrefix, run, log, JobContext.of(jobId).cluster().admin());
   }
 
   private record CheckedCommitter(
-      Committer<KafkaCommittable> committer, RunDirectory run, CommitLog log, Admin admin)
+      Committer<KafkaCommittable> committer,
+      String idPrefix,
+      RunDirectory run,
+      CommitLog log,
+      Admin admin)
       implements Committer<KafkaCommittable> {
 
     @Override
@@ -107,6 +180,9 @@ record CheckedKafkaSink(String jobId, RunDirectory run, String idPrefix, Quietly
       for (CommitRequest<KafkaCommittable> request : requests) {
         run.requireLease();
         KafkaCommittable transaction = request.getCommittable();
+        if (!transaction.getTransactionalId().startsWith(idPrefix)) {
+          continue; // It is in the backup from which the query has started, and was committed then.
+        }
         boolean isLogged = log.contains(transaction.getProducerId(), transaction.getEpoch());
         boolean isRestored = transaction.getProducer().isEmpty();
         if (isRestored && !isLogged) {

@@ -42,6 +42,11 @@ public final class ErasingStateBackend extends EmbeddedRocksDBStateBackend {
     this.intervalMs = intervalMs;
   }
 
+  /** Returns the time between two compactions of a job's state. */
+  public static Duration interval() {
+    return Duration.ofMillis(Long.getLong(INTERVAL_MS.key(), INTERVAL_MS.defaultValue()));
+  }
+
   /** Returns the settings that select this backend if the query keeps the rows of a table. */
   static Map<String, String> settings(Translation query) {
     if (query.scans().stream().noneMatch(scan -> scan.kind() == Scan.Kind.CHANGELOG)) {
@@ -51,7 +56,7 @@ public final class ErasingStateBackend extends EmbeddedRocksDBStateBackend {
         "state.backend.type",
         Factory.class.getName(),
         INTERVAL_MS.key(),
-        Long.getLong(INTERVAL_MS.key(), INTERVAL_MS.defaultValue()).toString(),
+        Long.toString(interval().toMillis()),
         // The lower levels log keys.
         "state.backend.rocksdb.log.level",
         "WARN_LEVEL");

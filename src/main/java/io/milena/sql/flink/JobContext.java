@@ -6,6 +6,7 @@ import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.bridge.CurrentRow;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.bridge.Rejections;
+import io.milena.sql.catalog.Cut;
 import io.milena.sql.format.JsonStyle;
 import io.milena.sql.format.JsonValues;
 import io.milena.sql.format.RowCodec;
@@ -54,13 +55,16 @@ public final class JobContext implements Rejections {
    * The arguments with which another process creates its instance.
    *
    * @param clients the bootstrap servers and the security settings of its clients
+   * @param limit see {@link #replayUpTo}
    */
   public record Spec(
       String id,
       String name,
       Translation translation,
       Tolerance tolerance,
-      Map<String, String> clients)
+      Map<String, String> clients,
+      @Nullable Cut limit,
+      boolean hasBackups)
       implements Serializable {
     /** Omits the credentials. */
     @Override
@@ -86,6 +90,8 @@ public final class JobContext implements Rejections {
   private final RowCounters counters = new RowCounters();
   private volatile JobReport peers = JobReport.NONE;
   private Map<String, String> clients = Map.of();
+  private @Nullable Cut limit;
+  private boolean hasBackups;
 
   /**
    * Creates the context of a job that has the permissions of {@code cluster}.
@@ -101,7 +107,7 @@ public final class JobContext implements Rejections {
       Tolerance tolerance,
       @Nullable TableWriters writers) {
     this(
-        new Spec(UUID.randomUUID().toString(), name, translation, tolerance, Map.of()),
+        new Spec(UUID.randomUUID().toString(), name, translation, tolerance, Map.of(), null, false),
         cluster,
         tables,
         writers);
@@ -119,6 +125,14 @@ public final class JobContext implements Rejections {
     this.skipped = new SkippedRecords(cluster.deadLetters(), isPersistent(), "invalid");
     this.late = new SkippedRecords(cluster.deadLetters(), isPersistent(), "late");
     this.progress = new Progress(cluster, tolerance);
+    if (translation.scans().stream().anyMatch(scan -> scan.kind() != Scan.Kind.RECORDS)) {
+      skipped.expectRowsOfTables();
+      late.expectRowsOfTables();
+    }
+    this.hasBackups = spec.hasBackups();
+    if (spec.limit() != null) {
+      replayUpTo(spec.limit());
+    }
   }
 
   static JobContext of(String id) {
@@ -142,6 +156,34 @@ public final class JobContext implements Rejections {
     clients = settings;
   }
 
+  /**
+   * Makes the job compute the state at a cut, and stay there. It writes neither rows nor dead
+   * letters, because another query has processed that input. This must precede planning.
+   */
+  public void replayUpTo(Cut cut) {
+    limit = cut;
+    skipped.mute();
+    late.mute();
+  }
+
+  /** Makes the checkpoints of the job suitable as backups. This must precede planning. */
+  public void prepareForBackups() {
+    hasBackups = true;
+  }
+
+  boolean hasBackups() {
+    return hasBackups;
+  }
+
+  boolean isReplaying() {
+    return limit != null;
+  }
+
+  /** Returns the position that a scan must not pass, if the job is replaying. */
+  Cut.@Nullable Position limit(String scan) {
+    return limit == null ? null : limit.of(scan);
+  }
+
   /** Returns the settings of one of the server's clients, changed for the same client of a task. */
   Properties forTasks(Properties client) {
     if (!clients.isEmpty()) {
@@ -152,7 +194,7 @@ public final class JobContext implements Rejections {
   }
 
   public Spec spec() {
-    return new Spec(id, name, translation, tolerance, clients);
+    return new Spec(id, name, translation, tolerance, clients, limit, hasBackups);
   }
 
   public String id() {

@@ -2,7 +2,9 @@ package io.milena.sql.flink;
 
 import static java.util.stream.Collectors.toMap;
 
+import io.milena.sql.catalog.Cut;
 import io.milena.sql.plan.Scan;
+import io.milena.sql.state.SourceClock;
 import io.milena.sql.state.StreamTimes;
 import java.util.Collection;
 import java.util.List;
@@ -40,11 +42,12 @@ record ObservedSource(
   @Override
   public SourceReader<RowData, KafkaPartitionSplit> createReader(SourceReaderContext context)
       throws Exception {
-    Progress progress = JobContext.of(jobId).progress();
+    JobContext job = JobContext.of(jobId);
     return new Reader(
         source.createReader(context),
-        progress,
+        job.progress(),
         scan,
+        job.limit(scan.name()),
         eventTime == null ? null : new Watermarks(jobId, scan.name(), eventTime));
   }
 
@@ -86,6 +89,7 @@ record ObservedSource(
       SourceReader<RowData, KafkaPartitionSplit> reader,
       Progress progress,
       Scan scan,
+      Cut.@Nullable Position limit,
       @Nullable Watermarks watermarks)
       implements SourceReader<RowData, KafkaPartitionSplit> {
 
@@ -125,11 +129,29 @@ record ObservedSource(
     public List<KafkaPartitionSplit> snapshotState(long checkpointId) {
       progress.requireNoLoss();
       StreamTimes times = progress.streamTimes(scan.name());
-      List<KafkaPartitionSplit> splits = reader.snapshotState(checkpointId);
+      long watermark = watermarks == null ? SourceClock.NONE : watermarks.last();
+      List<KafkaPartitionSplit> splits =
+          reader.snapshotState(checkpointId).stream()
+              .<KafkaPartitionSplit>map(split ->
+                  new TimedSplit(
+                      split.getTopicPartition(),
+                      Math.min(split.getStartingOffset(), limitOf(split)),
+                      times.of(split.getPartition()),
+                      watermark))
+              .toList();
       progress.onSnapshot(scan.name(), checkpointId, offsets(splits));
-      return splits.stream()
-          .<KafkaPartitionSplit>map(split -> new TimedSplit(split, times.of(split.getPartition())))
-          .toList();
+      if (watermarks != null
+          && !splits.isEmpty()
+          && splits.stream().allMatch(split -> split.getStartingOffset() == limitOf(split))) {
+        watermarks.onLimitReached();
+      }
+      return splits;
+    }
+
+    private long limitOf(KafkaPartitionSplit split) {
+      return limit == null
+          ? Long.MAX_VALUE
+          : limit.offsets().getOrDefault(split.getPartition(), KafkaPartitionSplit.EARLIEST_OFFSET);
     }
 
     @Override

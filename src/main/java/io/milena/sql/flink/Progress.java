@@ -1,6 +1,7 @@
 package io.milena.sql.flink;
 
 import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.SourceHistory;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.recovery.CheckpointedOffsets;
@@ -23,7 +24,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /** How far the sources of a job have read in this process. This class is thread-safe. */
@@ -93,28 +93,14 @@ public final class Progress {
     }
   }
 
-  /**
-   * Compaction leaves no trace of a tombstone, so only the length of the downtime shows the risk.
-   */
   private void checkTombstones(String topic, Map<TopicPartition, Long> offsets) {
-    Map<String, String> config = cluster.config(cluster.require(topic, AclOperation.READ));
-    String retentionMs = config.get(TopicConfig.DELETE_RETENTION_MS_CONFIG);
-    if (retentionMs != null
-        && config
-            .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
-            .contains(TopicConfig.CLEANUP_POLICY_COMPACT)
-        && tolerance.downtime().toMillis() > Long.parseLong(retentionMs)
-        && hasUnreadOffsets(offsets)) {
+    if (SourceHistory.mayLackTombstones(
+        cluster, cluster.require(topic, AclOperation.READ), offsets, tolerance.downtime())) {
       onLoss(
           "The query has not read topic '%s' for longer than its delete.retention.ms, so its result can keep rows that were deleted meanwhile."
               .formatted(topic),
           tolerance.acceptsDowntime());
     }
-  }
-
-  private boolean hasUnreadOffsets(Map<TopicPartition, Long> offsets) {
-    return cluster.endOffsets(offsets.keySet()).entrySet().stream()
-        .anyMatch(end -> end.getValue() > Math.max(0, offsets.getOrDefault(end.getKey(), 0L)));
   }
 
   /** The consumer silently continues at the log start offset if its position no longer exists. */

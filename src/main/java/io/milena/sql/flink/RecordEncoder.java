@@ -54,6 +54,9 @@ final class RecordEncoder implements Serializable {
    * @param cause the timestamp of the source's record that has caused the row
    */
   @Nullable ProducerRecord<byte[], byte[]> encode(RowData row, @Nullable Long cause) {
+    if (requireNonNull(job).isReplaying()) {
+      return null;
+    }
     List<@Nullable Object> values = rows.fromFlink(row);
     boolean isRetraction = UpdateMerger.isRetraction(row);
     if (definition.kind() == Definition.Kind.TABLE

@@ -22,4 +22,7 @@ public interface RunningJob {
 
   /** Stops the job with a savepoint, so that it repeats no record when it resumes. */
   CompletableFuture<?> suspend(Location directory);
+
+  /** Takes a savepoint while the job continues, and returns its URL. This commits no rows. */
+  CompletableFuture<String> savepoint(Location directory);
 }

@@ -7,6 +7,7 @@ import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.bridge.CurrentRow;
 import io.milena.sql.bridge.FlinkValues;
+import io.milena.sql.catalog.Cut;
 import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Types;
 import io.milena.sql.format.Defect;
@@ -15,7 +16,6 @@ import io.milena.sql.format.JsonValues;
 import io.milena.sql.format.OutgrownKeyException;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.Cluster;
-import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
@@ -227,6 +227,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
     private transient @Nullable StreamTimes streamTimes;
     private transient @Nullable AtomicLong closedTime;
     private transient @Nullable CurrentRow current;
+    private transient Cut.@Nullable Position limit;
     private transient @Nullable Throwable filterError;
     private transient @Nullable Object @Nullable [] frame;
 
@@ -253,6 +254,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       streamTimes = job.progress().streamTimes(scan.name());
       closedTime = job.progress().closedTime(scan.name());
       current = CurrentRow.get();
+      limit = job.limit(scan.name());
       frame =
           selection == null ? null : Slot.newFrame(selection.slots(), error -> filterError = error);
     }
@@ -262,7 +264,10 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       JobContext context = requireNonNull(job);
       context.progress().requireNoLoss();
       requireNonNull(current).setRecord(record);
-      RowCodec.Decoded decoded = decode(record);
+      // ObservedSource lets the next job read the records beyond the limit again.
+      boolean isBeyond =
+          limit != null && record.offset() >= limit.offsets().getOrDefault(record.partition(), 0L);
+      RowCodec.Decoded decoded = isBeyond ? null : decode(record);
       if (decoded != null && isSelected(decoded)) {
         out.collect(toFlink(record, decoded));
       }
@@ -275,7 +280,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
 
     /** An invalid update of a table deletes the row, whose old values are no longer true. */
     private RowCodec.@Nullable Decoded decode(ConsumerRecord<byte[], byte[]> record) {
-      SkippedRecords skipped = requireNonNull(job).skipped();
+
       RowCodec.Decoded decoded;
       try {
         decoded = requireNonNull(codec).decode(record);
@@ -283,7 +288,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
         if (invalid instanceof OutgrownKeyException) {
           requireNonNull(job).requireFit(record.topic(), invalid.getMessage());
         }
-        skipped.add(record, String.valueOf(invalid.getMessage()));
+        skip(record, String.valueOf(invalid.getMessage()));
         return null;
       }
       Defect defect = decoded.defect();
@@ -292,8 +297,16 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
         return decoded;
       }
       requireNonNull(job).requireFit(record.topic(), defect.outgrownFor(scan.used()));
-      skipped.add(record, reason);
+      skip(record, reason);
       return isChangelog ? new RowCodec.Decoded(decoded.row(), true, true, null) : null;
+    }
+
+    private void skip(ConsumerRecord<byte[], byte[]> record, String reason) {
+      if (isChangelog) {
+        requireNonNull(job).skipped().add(record, reason);
+      } else {
+        requireNonNull(job).skipped().addUnjoined(record, reason);
+      }
     }
 
     private boolean isSelected(RowCodec.Decoded decoded) {
@@ -325,7 +338,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       if (time < now && scan.lateness().stream().anyMatch(rule -> rule.isLate(time, now))) {
         requireNonNull(job)
             .late()
-            .add(
+            .addUnjoined(
                 record,
                 "its time is %d ms before that of an earlier record, so it has missed the grace period"
                     .formatted(now - time));

@@ -2,6 +2,7 @@ package io.milena.sql.flink;
 
 import static java.util.stream.Collectors.toSet;
 
+import io.milena.sql.catalog.Cut;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.recovery.JobReport;
@@ -56,11 +57,19 @@ final class Watermarks {
   private final Map<String, Integer> partitionsBySplit = new HashMap<>();
   private CompletableFuture<@Nullable Probe> probe;
 
+  /** The bounds of the watermarks. They never go back behind those of an earlier job. */
+  private long lowest = SourceClock.NONE;
+
+  private final long highest;
+  private long emitted = SourceClock.NONE;
+
   Watermarks(String jobId, String scan, Settings settings) {
     this.job = JobContext.of(jobId);
     this.scan = scan;
     this.settings = settings;
     this.emittedTime = job.progress().closedTime(scan);
+    Cut.Position limit = job.limit(scan);
+    this.highest = limit == null ? Long.MAX_VALUE : limit.watermark();
     this.rounds = job.progress().addClock();
     this.probe = CompletableFuture.supplyAsync(this::probe, NEXT_ROUND);
   }
@@ -71,8 +80,22 @@ final class Watermarks {
       partitionsBySplit.put(split.splitId(), split.getPartition());
       clock.add(split.getPartition(), TimedSplit.streamTime(split));
     }
+    lowest =
+        Math.max(lowest, splits.stream().mapToLong(TimedSplit::watermark).min().orElse(lowest));
     // Partitions that were added since the checkpoint are assigned after the restored ones.
     clock.setAssignmentComplete(job.report().reads(scan, partitions()));
+  }
+
+  /** Returns the last watermark, which can be that of an earlier job. */
+  long last() {
+    return Math.max(lowest, emitted);
+  }
+
+  /**
+   * Advances to the watermark of the job's limit, because the task has read all records before it.
+   */
+  void onLimitReached() {
+    lowest = Math.max(lowest, highest);
   }
 
   private List<TopicPartition> partitions() {
@@ -107,6 +130,9 @@ final class Watermarks {
       }
       probe = CompletableFuture.supplyAsync(this::probe, NEXT_ROUND);
     }
+    if (lowest > emitted) {
+      emit(output);
+    }
     return new Output(output, -1);
   }
 
@@ -122,10 +148,14 @@ final class Watermarks {
   }
 
   private void emit(ReaderOutput<RowData> output) {
-    if (clock.time() > emittedTime.get()) {
-      emittedTime.set(clock.time());
-      // A watermark excludes further records with its own time.
-      output.emitWatermark(new Watermark(clock.time() - settings.delayMs() - 1));
+    // A watermark excludes further records with its own time.
+    long lagMs = settings.delayMs() + 1;
+    long own = clock.time() == SourceClock.NONE ? SourceClock.NONE : clock.time() - lagMs;
+    long next = Math.max(lowest, Math.min(own, highest));
+    if (next > emitted) {
+      emitted = next;
+      emittedTime.set(next + lagMs);
+      output.emitWatermark(new Watermark(next));
     }
   }
 

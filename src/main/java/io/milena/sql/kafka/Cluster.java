@@ -446,6 +446,22 @@ public final class Cluster implements AutoCloseable {
     return sample;
   }
 
+  /** Returns the highest timestamp in some partitions, or -1 if they are empty. */
+  public long latestTimestamp(Collection<TopicPartition> partitions) {
+    return StatementException.await(
+            admin
+                .listOffsets(
+                    partitions.stream()
+                        .collect(Collectors.toMap(each -> each, _ -> OffsetSpec.maxTimestamp())))
+                .all(),
+            "list the offsets of a topic")
+        .values()
+        .stream()
+        .mapToLong(result -> result.timestamp())
+        .max()
+        .orElse(-1);
+  }
+
   /** Returns the lowest timestamp of the next record in some partitions, if one of them has any. */
   public OptionalLong nextTimestamp(Map<TopicPartition, Long> positions) {
     KafkaConsumer<byte[], byte[]> consumer = consumer("delay", positions.keySet());
@@ -497,7 +513,10 @@ public final class Cluster implements AutoCloseable {
 
   @Override
   public void close() {
-    producer.close(Duration.ZERO);
-    admin.close(Duration.ZERO);
+    try {
+      producer.close(Duration.ZERO);
+    } finally {
+      admin.close(Duration.ZERO);
+    }
   }
 }

@@ -3,20 +3,27 @@ package io.milena.sql.kafka;
 import io.milena.sql.http.QueryReaders;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Copies the records that a query rejects to the dead-letter topic of their source, with the
@@ -37,6 +44,11 @@ public final class DeadLetters {
   /** Describing the topic for each record of a burst would take as long as writing the record. */
   private static final Duration ENSURE_INTERVAL = Duration.ofSeconds(1);
 
+  /** The retention of the letters that can have the values of a table's row. */
+  private static final String ERASURE_MS = Long.toString(Duration.ofDays(7).toMillis());
+
+  private static final Logger LOG = LoggerFactory.getLogger(DeadLetters.class);
+
   private record Position(
       String topic, int partition, long offset, long timestamp, String reason) {}
 
@@ -45,6 +57,7 @@ public final class DeadLetters {
 
   private String ensuredTopic = "";
   private long ensuredNanos;
+  private boolean isEnsuredToExpire;
 
   DeadLetters(Cluster cluster) {
     this.cluster = cluster;
@@ -60,9 +73,11 @@ public final class DeadLetters {
    * Copies a record, and waits for the acknowledgement. A record that is too large is truncated.
    *
    * @param record the record; its offset is negative if it is a row that could not be written
+   * @param mustExpire whether the record or the reason can have values of a table, which must not
+   *     outlast the deletion of their row
    * @throws StatementException if the topic cannot be created or written to
    */
-  synchronized void copy(ConsumerRecord<byte[], byte[]> record, String reason) {
+  synchronized void copy(ConsumerRecord<byte[], byte[]> record, String reason, boolean mustExpire) {
     Position position =
         new Position(
             record.topic(), record.partition(), record.offset(), record.timestamp(), reason);
@@ -71,14 +86,10 @@ public final class DeadLetters {
     }
     String topic = topicFor(record.topic());
     if (!topic.equals(ensuredTopic)
+        || (mustExpire && !isEnsuredToExpire)
         || System.nanoTime() - ensuredNanos > ENSURE_INTERVAL.toNanos()) {
-      var _ =
-          cluster.ensure(
-              new NewTopic(topic, Optional.of(1), Optional.empty())
-                  .configs(
-                      Map.of(
-                          TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
-                          Integer.toString(Cluster.BATCH_SIZE_MAX))));
+      ensure(topic, mustExpire);
+      isEnsuredToExpire = mustExpire;
       ensuredTopic = topic;
       ensuredNanos = System.nanoTime();
     }
@@ -99,6 +110,36 @@ public final class DeadLetters {
     copied.add(position);
     if (copied.size() > REMEMBERED_MAX) {
       copied.removeFirst();
+    }
+  }
+
+  private void ensure(String name, boolean mustExpire) {
+    Map<String, String> config = new HashMap<>();
+    config.put(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, Integer.toString(Cluster.BATCH_SIZE_MAX));
+    if (mustExpire) {
+      config.put(TopicConfig.RETENTION_MS_CONFIG, ERASURE_MS);
+    }
+    Topic topic =
+        cluster.ensure(new NewTopic(name, Optional.of(1), Optional.empty()).configs(config));
+    // The built-in retention keeps dead letters. One that an operator has set stays as it is.
+    if (mustExpire && !cluster.config(topic).containsKey(TopicConfig.RETENTION_MS_CONFIG)) {
+      if (topic.operations().contains(AclOperation.ALTER_CONFIGS)) {
+        AlterConfigOp change =
+            new AlterConfigOp(
+                new ConfigEntry(TopicConfig.RETENTION_MS_CONFIG, ERASURE_MS),
+                AlterConfigOp.OpType.SET);
+        var _ =
+            StatementException.await(
+                cluster
+                    .admin()
+                    .incrementalAlterConfigs(
+                        Map.of(
+                            new ConfigResource(ConfigResource.Type.TOPIC, name), List.of(change)))
+                    .all(),
+                "set the retention of topic '" + name + "'");
+      } else if (!name.equals(ensuredTopic) || !isEnsuredToExpire) {
+        LOG.warn("Topic {} can have the rows of a table. Check that it has a retention.ms.", name);
+      }
     }
   }
 

@@ -72,6 +72,16 @@ final class LogGaps implements AutoCloseable {
     return true;
   }
 
+  /**
+   * Returns whether nothing has been removed between two offsets, of which the end is exclusive.
+   */
+  static boolean isIntact(Cluster cluster, TopicPartition partition, long start, long end) {
+    try (LogGaps gaps = new LogGaps(cluster)) {
+      gaps.intactUntil.put(partition, start);
+      return gaps.isIntactBefore(partition, end);
+    }
+  }
+
   private static long deadline() {
     return BlockingPeerConnection.deadlineIn(Cluster.TIMEOUT.toMillis());
   }
@@ -95,11 +105,11 @@ final class LogGaps implements AutoCloseable {
         at + HEADER_BYTES <= batches.limit();
         at += LENGTH_END + batches.getInt(at + LENGTH_POSITION)) {
       int count = batches.getInt(at + RECORD_COUNT_POSITION);
-      if (batches.getLong(at) != next
+      if (batches.getLong(at) > next
           || count != batches.getInt(at + LAST_OFFSET_DELTA_POSITION) + 1) {
         return false;
       }
-      next += count;
+      next = batches.getLong(at) + count;
       intactUntil.put(partition, next);
     }
     return true;

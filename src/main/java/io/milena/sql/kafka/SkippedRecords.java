@@ -23,6 +23,8 @@ public final class SkippedRecords {
   private final String adjective;
   private final AtomicLong count = new AtomicLong();
   private String first = "";
+  private boolean canHaveRows;
+  private boolean isMuted;
 
   /**
    * Creates a counter.
@@ -37,16 +39,38 @@ public final class SkippedRecords {
     this.adjective = adjective;
   }
 
+  /** Notes that the records or their reasons can have values of a table, so that they expire. */
+  public synchronized void expectRowsOfTables() {
+    canHaveRows = true;
+  }
+
+  /** Ignores all further records, because another query has processed them. */
+  public synchronized void mute() {
+    isMuted = true;
+  }
+
   /**
    * Adds a record.
    *
    * @param record the record; its offset is negative if it is a row that a query has computed
    */
   public synchronized void add(ConsumerRecord<byte[], byte[]> record, String reason) {
+    add(record, reason, canHaveRows);
+  }
+
+  /** Adds a record of a stream that has not been joined with any row. */
+  public synchronized void addUnjoined(ConsumerRecord<byte[], byte[]> record, String reason) {
+    add(record, reason, false);
+  }
+
+  private void add(ConsumerRecord<byte[], byte[]> record, String reason, boolean mustExpire) {
+    if (isMuted) {
+      return;
+    }
     String copy = "See topic '%s'.".formatted(DeadLetters.topicFor(record.topic()));
     try {
       if (isPersistent || count.get() < TRANSIENT_COPIES_MAX) {
-        deadLetters.copy(record, reason);
+        deadLetters.copy(record, reason, mustExpire);
       }
     } catch (StatementException failure) {
       // A record that is too large to copy would block the query forever. It remains in its topic.

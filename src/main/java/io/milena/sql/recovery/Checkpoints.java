@@ -6,6 +6,7 @@ import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.kafka.StatementException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,9 +34,12 @@ public record Checkpoints(Location directory) {
   static final String QUERY = "query.json";
 
   /** Flink writes this file last and atomically, so it marks a complete checkpoint. */
-  private static final String METADATA = "_metadata";
+  public static final String METADATA = "_metadata";
 
   private static final String SINK_ID = "sink.id";
+  private static final String CLUSTER_ID = "cluster.id";
+  private static final String ERASED = "erased";
+  private static final String REPLACED = "replaced";
 
   /** The suffix of a run distinguishes those that two servers have given the same number. */
   private static final Pattern NUMBERED = Pattern.compile("(?:chk-)?(\\d{1,18})(?:-\\w+)?");
@@ -95,7 +99,43 @@ public record Checkpoints(Location directory) {
 
   /** Returns whether the query has run on no other cluster. The first call records the ID. */
   public boolean belongsToCluster(String clusterId) throws IOException {
-    return belongsTo(directory.resolve("cluster.id"), clusterId);
+    return belongsTo(directory.resolve(CLUSTER_ID), clusterId);
+  }
+
+  /** Returns whether the query has run on another cluster. */
+  public boolean belongsToOtherCluster(String clusterId) throws IOException {
+    return directory.resolve(CLUSTER_ID).read().filter(id -> !id.equals(clusterId)).isPresent();
+  }
+
+  /** Records that another statement has written the earlier rows of the query's stream. */
+  public void markReplaced() throws IOException {
+    directory.resolve(REPLACED).write("");
+  }
+
+  public boolean isReplaced() throws IOException {
+    return directory.resolve(REPLACED).exists();
+  }
+
+  /** Deletes all runs, and records that the query must be rebuilt before it can continue. */
+  public void erase() throws IOException {
+    directory.resolve(ERASED).write("");
+    for (Location run : runs()) {
+      run.delete();
+    }
+  }
+
+  public boolean isErased() throws IOException {
+    return directory.resolve(ERASED).exists();
+  }
+
+  /** Copies the savepoint from which the first run resumes. It has no subdirectories. */
+  void seed(Location savepoint) throws IOException {
+    Location copy = directory.resolve("0").resolve(savepoint.name());
+    for (Location file : savepoint.children()) {
+      try (InputStream content = file.open()) {
+        copy.resolve(file.name()).write(content);
+      }
+    }
   }
 
   private static boolean belongsTo(Location file, String id) throws IOException {

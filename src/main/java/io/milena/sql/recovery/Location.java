@@ -78,9 +78,14 @@ public record Location(String url) implements Serializable {
     }
   }
 
+  /** Opens the file for reading. */
+  public InputStream open() throws IOException {
+    return isLocal() ? Files.newInputStream(local()) : files().open(path());
+  }
+
   /** Returns the text of the file, unless it is missing. */
   public Optional<String> read() throws IOException {
-    try (InputStream in = isLocal() ? Files.newInputStream(local()) : files().open(path())) {
+    try (InputStream in = open()) {
       return Optional.of(new String(in.readAllBytes(), UTF_8));
     } catch (NoSuchFileException | FileNotFoundException _) {
       return Optional.empty();

@@ -193,12 +193,12 @@ public final class RemoteFlink implements FlinkCluster {
     try {
       RemoteTasks.install(
           graph, new JobCoordinator.Factory(planned.context().spec(), job.orders()));
-      var _ = await(client.submitJob(graph), SUBMISSION_TIMEOUT, "submit the job");
+
     } catch (IOException | RuntimeException failure) {
       own.remove(id);
       throw new StatementException(StatementException.describe(failure), failure);
     }
-    job.start();
+    job.start(() -> await(client.submitJob(graph), SUBMISSION_TIMEOUT, "submit the job"));
     return job;
   }
 

@@ -104,12 +104,18 @@ final class RemoteJob implements RunningJob {
         Map.copyOf(outcomes));
   }
 
-  /** Follows the job, which has been submitted, until it ends. */
-  void start() {
+  /**
+   * Submits the job in the background, because that uploads its jars, and follows it to its end.
+   */
+  void start(Supplier<JobID> submission) {
     Thread.ofVirtual()
         .name("sql-remote-job")
         .start(() -> {
           try {
+            var _ = submission.get();
+            if (isCanceled) {
+              cancel(); // Flink did not know the job before.
+            }
             end.complete(follow());
           } catch (InterruptedException | RuntimeException | OutOfMemoryError failure) {
             end.complete(Optional.of(failure));
@@ -268,5 +274,10 @@ final class RemoteJob implements RunningJob {
   @Override
   public CompletableFuture<?> suspend(Location directory) {
     return client.stopWithSavepoint(id, false, directory.url(), SavepointFormatType.NATIVE);
+  }
+
+  @Override
+  public CompletableFuture<String> savepoint(Location directory) {
+    return client.triggerSavepoint(id, directory.url(), SavepointFormatType.NATIVE);
   }
 }

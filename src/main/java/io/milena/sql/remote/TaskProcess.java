@@ -88,7 +88,9 @@ final class TaskProcess implements TableWriters {
                     spec.name(),
                     spec.translation(),
                     Tolerance.of(spec.tolerance().isTotal()),
-                    spec.clients()),
+                    spec.clients(),
+                    spec.limit(),
+                    spec.hasBackups()),
             cluster,
             tables,
             this);
@@ -225,8 +227,9 @@ final class TaskProcess implements TableWriters {
   private void close() {
     if (RUNNING.remove(attempt, this)) {
       context.unregister();
-      tables.close();
-      cluster.close();
+      try (cluster) {
+        tables.close();
+      }
     }
   }
 }

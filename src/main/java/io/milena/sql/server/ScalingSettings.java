@@ -4,7 +4,9 @@ import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.recovery.Location;
 import io.milena.tier.store.ObjectStore;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,9 +20,13 @@ import org.jspecify.annotations.Nullable;
  *     directory
  * @param endpoint the S3-compatible server of that place, or null for AWS
  * @param flink the settings of the client for a Flink session cluster, which are empty without one
+ * @param history how far back a restore of the cluster can reach
  */
 record ScalingSettings(
-    @Nullable Location checkpoints, @Nullable String endpoint, Map<String, String> flink) {
+    @Nullable Location checkpoints,
+    @Nullable String endpoint,
+    Map<String, String> flink,
+    Duration history) {
 
   private static final String CHECKPOINTS = ServerDirectory.CHECKPOINTS_URL;
   private static final String ENDPOINT = ServerDirectory.CHECKPOINTS_ENDPOINT;
@@ -28,8 +34,15 @@ record ScalingSettings(
   private static final String FLINK = FLINK_PREFIX + "url";
   private static final Pattern REST_URL = Pattern.compile("(https?)://([^/@]+):(\\d{1,5})/?");
 
+  private static final String HISTORY = "checkpoints.history.ms";
+
+  /** The default of milena.tier.grace-period. */
+  private static final Duration DEFAULT_HISTORY = Duration.ofDays(1);
+
+  static final List<String> NAMES = List.of(CHECKPOINTS, ENDPOINT, HISTORY, FLINK);
+
   static boolean includes(String name) {
-    return name.equals(CHECKPOINTS) || name.equals(ENDPOINT) || name.startsWith(FLINK_PREFIX);
+    return NAMES.contains(name) || name.startsWith(FLINK_PREFIX);
   }
 
   /**
@@ -45,7 +58,7 @@ record ScalingSettings(
         throw new ConfigException(
             "%s and %s need %s, such as s3://BUCKET/sql".formatted(FLINK, ENDPOINT, CHECKPOINTS));
       }
-      return new ScalingSettings(null, null, flink);
+      return new ScalingSettings(null, null, flink, history(given, Duration.ZERO));
     }
     try {
       ObjectStore.at(url, given.get(ENDPOINT)).close();
@@ -61,7 +74,19 @@ record ScalingSettings(
         url.startsWith("file:")
             ? Location.of(Path.of(url.substring("file:".length())))
             : new Location(url.replaceAll("/+$", ""));
-    return new ScalingSettings(place.resolve("service-" + serviceId), given.get(ENDPOINT), flink);
+    return new ScalingSettings(
+        place.resolve("service-" + serviceId),
+        given.get(ENDPOINT),
+        flink,
+        history(given, DEFAULT_HISTORY));
+  }
+
+  private static Duration history(Map<String, String> given, Duration otherwise) {
+    String value = given.get(HISTORY);
+    if (value != null && !value.matches("\\d{1,12}")) {
+      throw new ConfigException(HISTORY, value, "use a number of milliseconds, such as 86400000");
+    }
+    return value == null ? otherwise : Duration.ofMillis(Long.parseLong(value));
   }
 
   private static Map<String, String> flink(Map<String, String> given) {

@@ -12,6 +12,7 @@ import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.engine.Engine;
 import io.milena.sql.engine.QueryHost;
+import io.milena.sql.engine.Rehearsal;
 import io.milena.sql.engine.WarmUp;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
@@ -110,6 +111,7 @@ public final class ServerMain {
     if (election != null) {
       if (!election.isElected()) {
         announce(directory, new ServerDirectory.Endpoint(url, token, true));
+        Rehearsal.start(metastore, users.operator().cluster(), election::isElected);
       }
       election.awaitElection();
       log().info("This server runs the queries in {}", host.serverId());
@@ -146,7 +148,8 @@ public final class ServerMain {
         embedded,
         shared == null || scaling.flink().isEmpty()
             ? null
-            : new RemoteFlink(scaling.flink(), settings.client(), shared.url()));
+            : new RemoteFlink(scaling.flink(), settings.client(), shared.url()),
+        scaling.history());
   }
 
   /** Returns null if the server shares no checkpoints, and is therefore always active. */

@@ -4,11 +4,15 @@ import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.engine.Setting;
 import io.milena.sql.http.SqlRelayApi;
 import io.milena.sql.kafka.StatementException;
+import io.milena.sql.model.Names;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -45,7 +49,7 @@ record ServerSettings(
           && !name.equals(ServerDirectory.SERVICE_ID)
           && !ScalingSettings.includes(name)) {
         throw new ConfigException(
-            "'%s' is not a setting of the SQL server: see docs/guides/sql.md".formatted(name));
+            "'%s' is not a setting of the SQL server: %s".formatted(name, advice(name)));
       }
     });
 
@@ -64,6 +68,20 @@ record ServerSettings(
     } catch (StatementException invalid) {
       throw new ConfigException(String.valueOf(invalid.getMessage()));
     }
+  }
+
+  private static String advice(String unknown) {
+    List<String> known = new ArrayList<>(ScalingSettings.NAMES);
+    known.addAll(
+        List.of(
+            ServerDirectory.LISTENERS,
+            ServerDirectory.SERVICE_ID,
+            CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG,
+            CommonClientConfigs.SECURITY_PROTOCOL_CONFIG));
+    Stream.of(Setting.values()).map(Setting::key).forEach(known::add);
+    return Names.closest(unknown, known)
+        .map(name -> "did you mean '" + name + "'?")
+        .orElse("see docs/guides/sql.md");
   }
 
   private static InetSocketAddress listener(String url) {

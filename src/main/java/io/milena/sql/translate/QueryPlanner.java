@@ -163,7 +163,7 @@ final class QueryPlanner {
     return !query.groupBy().isEmpty() || selected(query).anyMatch(QueryPlanner::hasAggregate);
   }
 
-  private static Stream<Expression> selected(Query query) {
+  static Stream<Expression> selected(Query query) {
     return query.select().stream()
         .flatMap(item ->
             switch (item) {

@@ -88,6 +88,8 @@ class FailoverIT {
           first.command(0, "sql stop");
           shop.awaitProgress(Result.TOTALS, Result.ENRICHED);
           shop.verify(directory, RESULTS);
+          assertThat(second.consume("_milena-sql-default"))
+              .anyMatch(entry -> entry.key().startsWith("backup/"));
           assertThat(outage).isLessThan(Duration.ofSeconds(30));
         }
 
@@ -105,6 +107,7 @@ class FailoverIT {
       try (S3Client s3 = bucket.client()) {
         assertThat(s3.listObjectsV2(list -> list.bucket(S3Server.BUCKET)).contents())
             .map(S3Object::key)
+            .filteredOn(key -> !key.contains("/backups/")) // They are kept for restore points.
             .containsExactly(
                 "sql/service-default/"
                     + second.client().info().findPath("kafkaClusterId").asText()

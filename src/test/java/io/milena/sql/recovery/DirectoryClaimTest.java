@@ -15,9 +15,11 @@ class DirectoryClaimTest {
   @TempDir Path directory;
 
   private StoredServer stored;
+  private String clusterId = "original";
 
   private DirectoryClaim start(String copy) throws IOException {
-    DirectoryClaim claim = new DirectoryClaim(directory.resolve(copy), server -> stored = server);
+    DirectoryClaim claim =
+        new DirectoryClaim(directory.resolve(copy), server -> stored = server, () -> clusterId);
     claim.require(stored);
     return claim;
   }
@@ -54,8 +56,23 @@ class DirectoryClaimTest {
             directory.resolve("only"),
             _ -> {
               throw new StatementException("unavailable");
-            });
+            },
+            () -> clusterId);
     assertThatThrownBy(() -> failing.require(stored)).hasMessage("unavailable");
+
+    start("only").require(stored);
+  }
+
+  @Test
+  void restoredClusterMayHaveAnyEarlierIncarnation() throws IOException {
+    start("only");
+    StoredServer backedUp = stored;
+    start("only");
+    start("only");
+    stored = backedUp;
+    assertThatThrownBy(() -> start("only")).hasMessageContaining("has taken over");
+
+    clusterId = "restored";
 
     start("only").require(stored);
   }

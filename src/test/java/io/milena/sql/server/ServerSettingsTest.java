@@ -39,6 +39,9 @@ class ServerSettingsTest {
     "flink.url, flink:8081, REST API",
     "flink.url, http://flink:8081, need checkpoints.url",
     "parallelism, 129, from 1 to 128",
+    "checkpoint.url, a, did you mean 'checkpoints.url'",
+    "paralelism, 2, did you mean 'parallelism'",
+    "checkpoints.history.ms, 1d, milliseconds",
     "pipeline.jars, a.jar, not a setting"
   })
   void rejectsInvalidSetting(String name, String value, String reason) {
