@@ -38,6 +38,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -481,7 +482,7 @@ class SqlRecoveryIT {
   @Test
   void queryIsRecoveredOnAnotherCluster() throws Exception {
     String id = pausedCount("RESTORED");
-    Files.writeString(file("cluster.id"), "the-original-cluster");
+    Path original = Files.writeString(file("cluster.id"), "the-original-cluster").getParent();
     server.produce("in_RESTORED", "k", "{}");
 
     server.client().execute("RESUME " + id);
@@ -489,7 +490,10 @@ class SqlRecoveryIT {
     awaitNumber(2, "RESTORED");
     assertThat(numbers("RESTORED")).containsExactly(1, 2);
     assertThat(Files.readString(server.directory().log()))
-        .contains(id + " is recovered from the beginning");
+        .contains(
+            id + " is recovered from the beginning",
+            "no longer needs the checkpoints in " + original);
+    Utils.delete(original.toFile());
   }
 
   @Test

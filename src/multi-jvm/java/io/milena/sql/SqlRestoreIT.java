@@ -123,7 +123,7 @@ class SqlRestoreIT {
         order(server, 6);
         awaitResults(server, 1, 2, 3, 4, 5, 6);
 
-        // Two queries have written the same row, so neither can tell whether it was its own.
+        // Two queries have written the same row, so neither can recognize its own.
         server.awaitFailure("MERGED", "SET 'errors.tolerance' = 'all'; RESUME");
         assertThat(numbers(server, "MERGED")).containsExactlyInAnyOrder(1, 2, 3, 3);
         server.client().execute("SET 'errors.tolerance' = 'all'; RESUME ALL");

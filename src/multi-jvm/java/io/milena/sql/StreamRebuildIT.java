@@ -156,8 +156,8 @@ class StreamRebuildIT {
   @Test
   void eachRowOfAChangedFrameIsWrittenOnceWithTheWholeHistory() throws Exception {
     int count = replaceUnderLoad(SUM.formatted(1), SUM.formatted(1000), "A");
-    send("A", 1_000_000);
-    send("A", 1_000_001);
+    send("A", 50_000);
+    send("A", 50_001);
 
     Await.until(() -> written().size() >= count, "all rows are written");
     List<List<Integer>> rows = written();
@@ -187,6 +187,34 @@ class StreamRebuildIT {
     assertThat(rows)
         .containsAll(
             IntStream.range(count - 100, count - 4).mapToObj(id -> List.of(id, id + 2)).toList());
+  }
+
+  @Test
+  void patternContinuesTheMatchesThatHaveBegun() throws Exception {
+    String pattern =
+        "SELECT k, id, x FROM a${n} MATCH_RECOGNIZE (PARTITION BY k ORDER BY ROWTIME MEASURES s.id"
+            + " AS id, e.id AS x PATTERN (s m{%d} e) WITHIN 1 HOUR GRACE PERIOD 1 SECOND DEFINE s"
+            + " AS id %% 100 = 0)";
+    replace(pattern.formatted(1));
+    for (int id : List.of(0, 2, 4, 6, 100, 102, 110)) {
+      send("A", id);
+    }
+    Await.until(() -> written().size() == 1, "the first match is complete");
+    client.execute(
+        "ALTER QUERY %s SET 'parallelism' = '9'"
+            .formatted(queries().getFirst().path("id").asText()));
+
+    client.execute("PAUSE " + queries().getFirst().path("id").asText());
+    replace(pattern.formatted(2));
+    assertThat(queries().getFirst().path("state").asText()).isEqualTo("PAUSED");
+    client.execute("RESUME " + queries().getFirst().path("id").asText());
+    send("A", 112);
+    send("A", 150);
+
+    Await.until(() -> written().size() >= 2, "the second match is complete");
+    assertThat(written()).containsExactly(List.of(0, 4), List.of(100, 112));
+    assertThat(queries().getFirst().path("parallelismLimit").asText())
+        .contains("instead of 9 tasks");
   }
 
   @Test

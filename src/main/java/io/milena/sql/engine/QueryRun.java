@@ -237,7 +237,7 @@ final class QueryRun {
                     now.equals(granted)
                         ? "the server's process gives it no more, unlike a Flink cluster"
                         : "each partition has one reader, and the order of its rows allows no more"
-                              + " in the other stages"));
+                            + " in the other stages"));
   }
 
   /** Plans the next run, which continues at the newest checkpoint. */
@@ -314,7 +314,7 @@ final class QueryRun {
         .forEach((topic, offsets) ->
             IntStream.range(0, offsets.size())
                 .forEach(i -> starts.put(new TopicPartition(topic, i), offsets.get(i))));
-    // A query without state needs no replay. Of several scans of a topic, the earliest decides.
+    // A query without state needs no replay. The earliest scan of a topic decides.
     if (query.cut().isPresent() && !translation.stateful()) {
       Map<TopicPartition, Long> earliest = new HashMap<>();
       for (Scan scan : translation.scans()) {

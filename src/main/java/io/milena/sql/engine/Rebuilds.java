@@ -91,7 +91,7 @@ final class Rebuilds implements AutoCloseable {
     try {
       for (StoredQuery query; (query = findOwn(uuid).orElse(null)) != null; ) {
         advance(query);
-        if (find(uuid).equals(Optional.of(query))) {
+        if (failures.containsKey(uuid) || find(uuid).equals(Optional.of(query))) {
           Thread.sleep(failures.containsKey(uuid) ? RETRY_DELAY : PAUSE);
         }
       }

@@ -5,9 +5,9 @@ import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.Rebuild.Phase;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.flink.CheckpointContent;
+import io.milena.sql.flink.RunningJob;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.plan.Scan;
-import io.milena.sql.plan.Translation;
 import io.milena.sql.recovery.Checkpoints;
 import io.milena.sql.recovery.CommitLog;
 import io.milena.sql.recovery.Location;
@@ -22,6 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 
 /**
@@ -59,9 +62,8 @@ record StreamHandover(Metastore metastore, PersistentQueries persistent, Rebuild
     StoredQuery query = stored;
     for (int round = 0; round < ROUNDS_MAX; round++) {
       long startNanos = System.nanoTime();
-      query =
-          moveCut(query, cutOf(predecessor, persistent.checkpoints(predecessor).latest(), query))
-              .orElse(null);
+      Cut read = latestCut(predecessor).orElse(null);
+      query = read == null ? null : moveCut(query, predecessor, read).orElse(null);
       if (query == null || !awaitCut(query, ROUND_TIMEOUT)) {
         return;
       } else if (System.nanoTime() - startNanos < SHORT_ROUND.toNanos()) {
@@ -87,7 +89,7 @@ record StreamHandover(Metastore metastore, PersistentQueries persistent, Rebuild
             "Query %s has not committed the rows of its last checkpoint. RESUME it if it is paused."
                 .formatted(predecessor.id()));
       }
-      Optional<StoredQuery> moved = moveCut(query, cutOf(predecessor, last, query));
+      Optional<StoredQuery> moved = moveCut(query, predecessor, cutIn(last, predecessor));
       query = moved.orElse(query);
       isReached = moved.isPresent() && awaitCut(query, FINISH_TIMEOUT);
     } finally {
@@ -96,22 +98,31 @@ record StreamHandover(Metastore metastore, PersistentQueries persistent, Rebuild
   }
 
   /** Returns the stored query, unless it has changed or the predecessor is behind its cut. */
-  private Optional<StoredQuery> moveCut(StoredQuery query, Cut cut) {
+  private Optional<StoredQuery> moveCut(StoredQuery query, StoredQuery predecessor, Cut read) {
+    Cut cut = forScansOf(query, predecessor, read);
     return query.cut().map(cut::includes).orElse(true)
         ? rebuilds.replace(query, query.at(cut))
         : Optional.empty();
   }
 
-  /** Returns the positions in a checkpoint of the predecessor, for the scans of the query. */
-  private static Cut cutOf(
-      StoredQuery predecessor, Optional<Location> checkpoint, StoredQuery query)
-      throws IOException {
-    Translation earlier = QueryRun.translate(predecessor);
-    Cut read =
-        checkpoint.isEmpty()
-            ? new Cut(Map.of())
-            : new CheckpointContent(checkpoint.get()).cut(earlier);
-    Iterator<Scan> counterparts = StreamRebuild.streams(earlier).iterator();
+  private static Cut cutIn(Optional<Location> checkpoint, StoredQuery query) throws IOException {
+    return checkpoint.isEmpty()
+        ? new Cut(Map.of())
+        : new CheckpointContent(checkpoint.get()).cut(QueryRun.translate(query));
+  }
+
+  /** Returns empty if a running job has deleted its newest checkpoint before that was read. */
+  private Optional<Cut> latestCut(StoredQuery query) throws IOException {
+    try {
+      return Optional.of(cutIn(persistent.checkpoints(query).latest(), query));
+    } catch (NoSuchFileException | FileNotFoundException _) {
+      return Optional.empty();
+    }
+  }
+
+  /** Returns a cut of the predecessor as one of the query. */
+  private static Cut forScansOf(StoredQuery query, StoredQuery predecessor, Cut read) {
+    Iterator<Scan> counterparts = StreamRebuild.streams(QueryRun.translate(predecessor)).iterator();
     Map<String, Cut.Position> positions = new TreeMap<>();
     for (Scan scan : StreamRebuild.streams(QueryRun.translate(query))) {
       Cut.Position position = read.of(counterparts.next().name());
@@ -129,28 +140,35 @@ record StreamHandover(Metastore metastore, PersistentQueries persistent, Rebuild
   /** Returns whether the query has a checkpoint at its cut before it changes or a time passes. */
   private boolean awaitCut(StoredQuery query, Duration timeout)
       throws IOException, InterruptedException {
-    Translation translation = QueryRun.translate(query);
+    Cut cut = query.cut().orElseThrow();
     long startNanos = System.nanoTime();
     while (System.nanoTime() - startNanos < timeout.toNanos() && rebuilds.isCurrent(query)) {
-      try {
-        Optional<Location> latest = persistent.checkpoints(query).latest();
-        if (latest.isPresent()
-            && new CheckpointContent(latest.get())
-                .cut(translation)
-                .includes(query.cut().orElseThrow())) {
-          return true;
+      if (latestCut(query)
+          .filter(read -> !read.scans().isEmpty() && read.includes(cut))
+          .isPresent()) {
+        return true;
+      } else if (query.phase() == Phase.FINISHING) {
+        if (query.isPaused()
+            || persistent.hasFailedWithin(
+                query, Duration.ofNanos(System.nanoTime() - startNanos))) {
+          return false;
         }
-      } catch (NoSuchFileException | FileNotFoundException _) {
-        // Flink has replaced that checkpoint.
-      }
-      if (query.phase() == Phase.FINISHING
-          && (query.isPaused()
-              || persistent.hasFailedWithin(
-                  query, Duration.ofNanos(System.nanoTime() - startNanos)))) {
-        return false;
+        requestCheckpoint(query);
       }
       Thread.sleep(POLL_INTERVAL);
     }
     return false;
+  }
+
+  /** The stream must not wait for the query's commit interval. */
+  private void requestCheckpoint(StoredQuery query) throws InterruptedException {
+    RunningJob job = persistent.readingJob(query).orElse(null);
+    try {
+      if (job != null) {
+        job.checkpoint().get(SHORT_ROUND.toSeconds(), TimeUnit.SECONDS);
+      }
+    } catch (ExecutionException | TimeoutException _) {
+      // Flink declines a checkpoint until all tasks are running. The caller tries again.
+    }
   }
 }

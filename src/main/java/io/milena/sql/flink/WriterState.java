@@ -13,7 +13,7 @@ import org.apache.flink.core.memory.DataOutputSerializer;
 final class WriterState extends KafkaWriterState {
 
   /**
-   * What an exactly-once query had written at a checkpoint.
+   * The output of an exactly-once query up to a checkpoint.
    *
    * @param producerId of the last transaction with rows, or -1 if the job had none
    * @param ends offsets of a stream's partitions between the query's rows before and after the

@@ -103,6 +103,7 @@ public final class MaterializedTable implements AutoCloseable {
     this.codec = new RowCodec(definition, new CachedSchemas(cluster.schemas()));
     this.keyColumns = RowCodec.identityIndexes(definition);
     this.skipped = new SkippedRecords(cluster.deadLetters(), false, "invalid");
+    skipped.expectRowsOfTables();
     this.memory = memory;
     this.gaps = new LogGaps(cluster);
     this.rowtimeColumn = definition.scannedColumns().indexOf(Column.ROWTIME);

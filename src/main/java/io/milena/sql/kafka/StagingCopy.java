@@ -121,7 +121,7 @@ public final class StagingCopy {
           });
       if (!diff.compare()) {
         onDoubt.accept(
-            "a replay cannot tell them from those of other writers, or computes other rows");
+            "a replay cannot distinguish them from those of other writers, or computes other rows");
       }
       read(
           staging,

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamDiff {
 
-  /** What is known about the rows in the stream. */
+  /** The knowledge about the rows in the stream. */
   public enum Trust {
     /** A row of the query equals its replay, and no other row does. */
     EQUAL_ROWS,

@@ -3,6 +3,7 @@ package io.milena.sql.scaling;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.NodeProcesses;
+import io.milena.connect.Scripts;
 import io.milena.node.Await;
 import io.milena.sql.SqlServerProcess;
 import io.milena.sql.client.SqlClient;
@@ -12,10 +13,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
@@ -111,6 +114,66 @@ class FlinkClusterIT {
         assertThat(visible).contains("sasl.jaas.config");
         assertThat(node.secrets(admin)).hasSizeGreaterThan(1).noneMatch(visible::contains);
       }
+    }
+  }
+
+  @Test
+  void streamIsRebuiltAndBackedUpWithoutLeavingThreads(@TempDir Path directory) throws Exception {
+    String sum =
+        "CREATE OR REPLACE STREAM sums AS SELECT k, SUM(v) OVER (PARTITION BY k ORDER BY ROWTIME"
+            + " ROWS %d PRECEDING GRACE PERIOD 0 SECONDS) AS s FROM numbers";
+    try (NodeProcess node =
+            NodeProcesses.start(
+                directory.resolve("node"), "transaction.state.log.num.partitions=1");
+        FlinkProcesses flink = new FlinkProcesses(directory.resolve("flink"));
+        SqlServerProcess server =
+            new SqlServerProcess(directory.resolve("sql"), node.bootstrap())) {
+      flink.startJobManager("Default");
+      Process taskManager = flink.startTaskManager();
+      server.start(
+          "-o",
+          "checkpoints.url=file:" + directory.resolve("shared"),
+          "-o",
+          "flink.url=" + flink.url());
+      flink.awaitTaskManagers(1);
+      server
+          .client()
+          .execute(
+              "CREATE STREAM numbers (k STRING KEY, v INT) WITH (KAFKA_TOPIC = 'numbers',"
+                  + " VALUE_FORMAT = 'JSON', PARTITIONS = 1); "
+                  + sum.formatted(1));
+      server.produce("numbers", "k", "{\"v\":1}");
+      server.produce("numbers", "k", "{\"v\":2}");
+      server.produce("numbers", "k", "{\"v\":4}");
+      Await.await("the query has rows and a backup")
+          .atMost(Duration.ofMinutes(3))
+          .pollInterval(Duration.ofSeconds(1))
+          .until(() ->
+              server.consume("SUMS").size() == 2
+                  && server.consume("_milena-sql-default").stream()
+                      .anyMatch(entry -> entry.key().startsWith("backup/")));
+
+      server.client().execute(sum.formatted(2));
+      Await.await("the rebuild has ended")
+          .atMost(Duration.ofMinutes(3))
+          .pollInterval(Duration.ofSeconds(1))
+          .until(() -> server.client().execute("SHOW QUERIES").findValues("rebuild").isEmpty());
+      server.produce("numbers", "k", "{\"v\":8}");
+
+      Await.until(() -> server.consume("SUMS").size() >= 3, "the waiting row is written");
+      assertThat(server.consume("SUMS"))
+          .map(ConsumerRecord::value)
+          .containsExactly("{\"S\":1}", "{\"S\":3}", "{\"S\":7}");
+      server.client().execute("TERMINATE ALL");
+      String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+      Await.await("the clients have ended")
+          .pollInterval(Duration.ofSeconds(3))
+          .untilAsserted(() ->
+              assertThat(
+                      new Scripts(Map.of())
+                          .run(0, jcmd + " " + taskManager.pid() + " Thread.print")
+                          .lines())
+                  .noneMatch(line -> line.startsWith("\"kafka-")));
     }
   }
 

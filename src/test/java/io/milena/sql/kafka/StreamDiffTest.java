@@ -78,6 +78,6 @@ class StreamDiffTest {
   }
 
   private static List<String> rows(String text) {
-    return text.isEmpty() ? List.of() : List.of(text.split(" "));
+    return text.isEmpty() ? List.of() : List.of(text.split(" ", -1));
   }
 }
