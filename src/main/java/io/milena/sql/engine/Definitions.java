@@ -68,6 +68,7 @@ final class Definitions {
 
   private synchronized ObjectNode execute(Session session, String text, Statement statement)
       throws InterruptedException {
+    persistent.awaitFirstCheck();
     // The definitions are read again, because another statement may have held the lock.
     Request request = new Request(session, text, session.stored(metastore));
     try {

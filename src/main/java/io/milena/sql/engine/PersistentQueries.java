@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -49,6 +50,7 @@ final class PersistentQueries implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PersistentQueries.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration FIRST_CHECK_TIMEOUT = Duration.ofMinutes(2);
 
   /** A query whose job Flink has accepted as valid. Nothing has been stored or started. */
   record Prepared(QueryRun run, User owner, PlannedJob job) {
@@ -74,6 +76,7 @@ final class PersistentQueries implements AutoCloseable {
   private final Map<String, QueryRun> runs = new ConcurrentHashMap<>();
 
   private final QueryGraph graph;
+  private final CountDownLatch firstCheck = new CountDownLatch(1);
 
   private boolean isClosed;
   private boolean isFailing;
@@ -168,8 +171,23 @@ final class PersistentQueries implements AutoCloseable {
     }
   }
 
+  /**
+   * Waits until the queries of a restored cluster have their new UUIDs. A statement that has read
+   * the earlier ones could not change them.
+   */
+  void awaitFirstCheck() throws InterruptedException {
+    if (!firstCheck.await(FIRST_CHECK_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+      throw new StatementException("The server is still starting its queries. Try again later.");
+    }
+  }
+
   /** Stores a changed query, and applies the change. */
   synchronized void update(StoredQuery query) {
+    if (metastore.read().query(query.uuid()).isEmpty()) {
+      throw new StatementException(
+          "Query %s has just been replaced. See SHOW QUERIES, and try again."
+              .formatted(query.id()));
+    }
     metastore.putQuery(query.id(), query);
     reconcile();
   }
@@ -251,6 +269,8 @@ final class PersistentQueries implements AutoCloseable {
         LOG.warn("Cannot check the persistent queries: {}", failure.toString());
       }
       isFailing = true;
+    } finally {
+      firstCheck.countDown();
     }
   }
 
