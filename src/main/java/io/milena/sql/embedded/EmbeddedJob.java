@@ -108,4 +108,9 @@ final class EmbeddedJob implements RunningJob, LocalJob {
   public CompletableFuture<?> suspend(Location directory) {
     return cluster.stopWithSavepoint(id, directory.url(), false, SavepointFormatType.NATIVE);
   }
+
+  @Override
+  public CompletableFuture<String> savepoint(Location directory) {
+    return cluster.triggerSavepoint(id, directory.url(), false, SavepointFormatType.NATIVE);
+  }
 }
