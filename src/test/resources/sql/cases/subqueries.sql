@@ -23,6 +23,13 @@ SELECT id FROM sq_orders o WHERE NOT EXISTS (SELECT * FROM sq_customers WHERE id
 < ["o3"]
 < ["o4"]
 < ["o6"]
+-- An operand that fails matters only in a row for which OR reaches its test.
+SELECT id FROM sq_orders WHERE qty = 1 OR IFNULL(SUBSTRING(customer, 1, 9 + 1 / (qty - 1)), '') IN (SELECT id FROM sq_customers) EMIT CHANGES;
+< ["o1"]
+< ["o2"]
+< ["o4"]
+< ["o5"]
+< ["o6"]
 SELECT WINDOWSTART, SUM(qty) FROM sq_orders WINDOW TUMBLING (SIZE 500 MILLISECONDS, GRACE PERIOD 0 SECONDS)
   WHERE customer IN (SELECT id FROM sq_customers) EMIT FINAL;
 < [0,3]

@@ -101,6 +101,12 @@ class SqlErasureIT {
       SqlClient client = server.client();
       client.execute(QUERIES);
       assertThat(rows(client, "SELECT last FROM grouped")).containsExactly("[\"" + NAME + "\"]");
+      client.execute(
+          """
+          CREATE TABLE regions AS SELECT region, COUNT(*) AS n FROM countries GROUP BY region;
+          INSERT INTO regions VALUES ('inserted', 7)
+          """);
+      assertThat(rows(client, "SELECT n FROM regions")).containsExactlyInAnyOrder("[1]", "[7]");
       client.execute("PAUSE ALL");
       assertThat(filesWith(server.directory().checkpoints(), NAME)).isNotEmpty();
 
@@ -120,6 +126,7 @@ class SqlErasureIT {
                 .containsExactly("[\"Ana\",[\"a\"]]");
             assertThat(rows(client, "SELECT name FROM joined")).containsExactly("[\"Ana\"]");
           });
+      assertThat(rows(client, "SELECT n FROM regions")).containsExactlyInAnyOrder("[1]", "[7]");
 
       client.execute(
           """

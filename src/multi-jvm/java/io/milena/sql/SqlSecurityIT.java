@@ -399,6 +399,18 @@ class SqlSecurityIT {
   }
 
   @Test
+  void compactedTopicIsATableForAUserWhoMayOnlyReadIt() throws Exception {
+    SqlClient client = createUser("pia");
+    allow("pia", AclOperation.READ, ResourceType.TOPIC, "balances");
+    NewTopic balances =
+        new NewTopic("balances", 1, (short) 1).configs(Map.of("cleanup.policy", "compact"));
+    admin.createTopics(List.of(balances)).all().get();
+    server.produce("balances", "a", "{\"v\":1}", "a", "{\"v\":20}", "b", "{\"v\":300}");
+
+    assertThat(rows(client, "SELECT SUM(v) FROM balances")).containsExactly("[320]");
+  }
+
+  @Test
   void compactionPreventsARebuildWithoutDescribeConfigs() throws Exception {
     SqlClient client = createUser("noa");
     allow("noa", AclOperation.READ, ResourceType.TOPIC, "events");

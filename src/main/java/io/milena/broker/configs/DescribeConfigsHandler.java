@@ -1,6 +1,7 @@
 package io.milena.broker.configs;
 
 import io.milena.broker.NodeIdentity;
+import io.milena.common.RecordSettings;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfig;
 import io.milena.metadata.config.EffectiveConfigs;
@@ -31,6 +32,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
+import org.apache.kafka.common.resource.ResourceType;
 
 /**
  * Handles DescribeConfigs, which returns the effective values and their sources for topics, this
@@ -82,11 +84,13 @@ public final class DescribeConfigsHandler implements ApiHandler {
               .setErrorMessage("");
       response.results().add(result);
       Errors error =
-          ConfigPermissions.check(
-              context,
-              AclOperation.DESCRIBE_CONFIGS,
-              ConfigResource.Type.forId(resource.resourceType()),
-              resource.resourceName());
+          isOnlyAboutOwnRecords(context, resource)
+              ? Errors.NONE
+              : ConfigPermissions.check(
+                  context,
+                  AclOperation.DESCRIBE_CONFIGS,
+                  ConfigResource.Type.forId(resource.resourceType()),
+                  resource.resourceName());
       if (error != Errors.NONE) {
         result.setErrorCode(error.code()).setErrorMessage(error.message());
         continue;
@@ -102,6 +106,18 @@ public final class DescribeConfigsHandler implements ApiHandler {
       }
     }
     return CompletableFuture.completedStage(response);
+  }
+
+  /** Returns whether a reader or writer of a topic names only its {@link RecordSettings}. */
+  private static boolean isOnlyAboutOwnRecords(
+      RequestContext context, DescribeConfigsResource resource) {
+    List<String> keys = resource.configurationKeys();
+    return resource.resourceType() == ConfigResource.Type.TOPIC.id()
+        && keys != null
+        && !keys.isEmpty()
+        && RecordSettings.NAMES.containsAll(keys)
+        && (context.allows(AclOperation.READ, ResourceType.TOPIC, resource.resourceName())
+            || context.allows(AclOperation.WRITE, ResourceType.TOPIC, resource.resourceName()));
   }
 
   private static boolean isRequested(DescribeConfigsResource resource, String name) {

@@ -152,6 +152,9 @@ public final class Engine implements AutoCloseable {
     for (QueryRun run : persistent.graph().downstream(target.topic())) {
       persistent.graph().awaitJoinedTables(run.query());
     }
+    if (target.kind() == Definition.Kind.TABLE) {
+      persistent.beforeInsert(target.topic());
+    }
     try {
       RowCodec codec = new RowCodec(target, request.cluster().schemas());
       request

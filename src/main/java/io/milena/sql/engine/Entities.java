@@ -76,9 +76,9 @@ final class Entities {
             query,
             query.sink().kind() == Definition.Kind.STREAM
                 ? "would keep its rows. The state of the new query would be rebuilt from its"
-                      + " sources, and it would continue where the old one stops."
+                    + " sources, and it would continue where the old one stops."
                 : "would be rebuilt from its sources. The rows that the new query does not produce"
-                      + " would then be deleted.")
+                    + " would then be deleted.")
         : rebuild(
                 request,
                 query,

@@ -16,8 +16,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Erases the state of a query that has been paused or failing for a day, because only a job removes
- * deleted keys from it. {@link Recoveries} rebuilds the query when it can run again. A state that
- * its sources could not reproduce is kept. This class is not thread-safe.
+ * deleted keys from it. {@link Recoveries} rebuilds the query when it can run again. A state is
+ * kept if the sources could not reproduce it, or if a rebuild would delete the rows of other
+ * writers. This class is not thread-safe.
  */
 final class IdleErasure {
 
@@ -44,6 +45,7 @@ final class IdleErasure {
     for (QueryRun run : runs) {
       try {
         if (isDue(run, stored)) {
+          new StagingTopics(users).validate(run.query());
           LOG.info(
               "Erasing the state of query {}, which is rebuilt when it continues",
               run.query().id());
@@ -60,12 +62,13 @@ final class IdleErasure {
     StoredQuery query = run.query();
     return (query.isPaused() || run.hasFailedWithin(FAILING))
         && query.withPaused(false).needsJob()
-        && query.predecessor().flatMap(stored::query).isEmpty()
+        && Recoveries.otherWriters(query, stored).isEmpty()
         && run.checkpoints()
             .latestTimeMs()
             .filter(timeMs -> System.currentTimeMillis() - timeMs > IDLE_MAX.toMillis())
             .isPresent()
         && run.checkpoints().isAssignedTo(query)
+        && !run.checkpoints().hasInsertedRows()
         && Recoveries.canStartOver(query, users.apply(query.owner()).cluster());
   }
 }

@@ -136,6 +136,19 @@ final class PersistentQueries implements AutoCloseable {
     return new QueryRun(query, host, tables, graph);
   }
 
+  /** Keeps {@link IdleErasure} from the query of a table that gets rows from a statement. */
+  void beforeInsert(String topic) {
+    for (QueryRun run : runs.values()) {
+      try {
+        if (run.query().sink().topic().equals(topic) && !run.checkpoints().hasInsertedRows()) {
+          run.checkpoints().markInsertedRows();
+        }
+      } catch (IOException failure) {
+        throw new StatementException("Cannot write to the checkpoints: " + failure, failure);
+      }
+    }
+  }
+
   /** Stores a query and starts it. If it fails, it is restarted like any other. */
   synchronized void start(Prepared prepared) {
     StoredQuery query = prepared.query();

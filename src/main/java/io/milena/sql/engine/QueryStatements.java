@@ -46,6 +46,9 @@ record QueryStatements(
         && pending.phase() != Rebuild.Phase.ABANDONED
         && request.isApplied(pending.statement())) {
       request.user().requireOwnership(pending.owner(), "Query " + pending.id());
+      if (isPausedRecovery(pending)) {
+        return Entities.unchanged(request, "Query " + pending.id(), pending.id());
+      }
       return pending.sink().kind() == Definition.Kind.STREAM && request.session().isDryRun()
           ? Entities.rebuilding(request, pending)
           : rebuilding(request, pending);
@@ -67,6 +70,11 @@ record QueryStatements(
     return create.kind() == Definition.Kind.TABLE
         ? createTable(request, create, previous, pending)
         : createStream(request, create, previous, pending);
+  }
+
+  /** Such a rebuild changes no statement, and waiting for it would last until a RESUME. */
+  private static boolean isPausedRecovery(StoredQuery rebuild) {
+    return rebuild.isPaused() && rebuild.predecessor().isEmpty();
   }
 
   /** Returns the query that CREATE ... AS has started for a name, or its unfinished successor. */
@@ -345,7 +353,7 @@ record QueryStatements(
                     && request.stored().successor(other).isEmpty())
             .findFirst();
     if (applied.isPresent()) {
-      return applied.get().rebuilds()
+      return applied.get().rebuilds() && !isPausedRecovery(applied.get())
           ? Entities.rebuilding(request, applied.get())
           : Entities.unchanged(request, "Query " + applied.get().id(), applied.get().id());
     }

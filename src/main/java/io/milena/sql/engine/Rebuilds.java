@@ -7,6 +7,7 @@ import io.milena.sql.catalog.StoredSource;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StagingCopy;
 import io.milena.sql.kafka.StatementException;
+import io.milena.sql.kafka.StreamDiff;
 import io.milena.sql.kafka.TableCache;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -297,16 +298,16 @@ final class Rebuilds implements AutoCloseable {
       if (offsets == null) {
         copy.toTable(staging.require(query));
       } else {
+        StreamDiff.Trust trust = Recoveries.trust(query, metastore.read(), cluster());
         copy.toStream(
-            staging.require(query),
-            offsets,
-            Recoveries.trust(query, metastore.read()),
-            this::requireToleratedDoubt);
+            staging.require(query), offsets, trust, cause -> requireToleratedDoubt(cause, trust));
       }
     }
 
-    private void requireToleratedDoubt(String cause) {
-      if (QueryRun.isExactlyOnce(query) && !persistent.acceptsDowntime(query)) {
+    /** A query that is not exactly once may repeat rows, but must not write wrong ones. */
+    private void requireToleratedDoubt(String cause, StreamDiff.Trust trust) {
+      if ((QueryRun.isExactlyOnce(query) || trust == StreamDiff.Trust.OTHER_INPUT)
+          && !persistent.acceptsDowntime(query)) {
         throw new StatementException(
             "The cluster was restored from a backup, and it is unknown which of its rows %s has, because %s. To append the rows that it lacks in this form, which can repeat or omit some, run SET 'errors.tolerance' = 'all'; RESUME %s;"
                 .formatted(query.sink().name(), cause, query.id()));

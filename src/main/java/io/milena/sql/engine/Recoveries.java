@@ -13,6 +13,7 @@ import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.StreamDiff;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.model.Definition;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Routine;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
@@ -82,14 +83,16 @@ final class Recoveries {
   }
 
   /** Returns how the rows in the stream of a query can be compared with those of its replay. */
-  static StreamDiff.Trust trust(StoredQuery query, Metastore.Snapshot stored) {
+  static StreamDiff.Trust trust(StoredQuery query, Metastore.Snapshot stored, Cluster cluster) {
     Translation translation = QueryRun.translate(query);
-    List<StoredQuery> others =
-        stored.queries().values().stream()
-            .filter(other ->
-                other.sink().topic().equals(query.sink().topic())
-                    && !other.uuid().equals(query.uuid()))
-            .toList();
+    if (translation.scans().stream()
+        .filter(scan -> scan.kind() == Scan.Kind.LOOKUP)
+        .anyMatch(scan ->
+            SourceHistory.loss(cluster, source(query, scan, cluster), scan.kind(), List.of())
+                .isPresent())) {
+      return StreamDiff.Trust.OTHER_INPUT;
+    }
+    List<StoredQuery> others = otherWriters(query, stored);
     boolean isRepeatable =
         !translation.stateful()
             && query.joinedTables().isEmpty()
@@ -110,6 +113,14 @@ final class Recoveries {
       return StreamDiff.Trust.OWN_ROWS;
     }
     return isRepeatable && isDistinct ? StreamDiff.Trust.EQUAL_ROWS : StreamDiff.Trust.NONE;
+  }
+
+  /** Returns the other queries that write to the topic of a query. */
+  static List<StoredQuery> otherWriters(StoredQuery query, Metastore.Snapshot stored) {
+    return stored.queries().values().stream()
+        .filter(other ->
+            other.sink().topic().equals(query.sink().topic()) && !other.uuid().equals(query.uuid()))
+        .toList();
   }
 
   /** Forgets the queries that no longer exist. */
@@ -157,6 +168,7 @@ final class Recoveries {
       staging.delete(query);
       metastore.putQuery(query.id(), null);
     } else {
+      requireOnlyWriterOfTable(query, stored);
       long newestMs = stored.backups().getOrDefault(query.uuid(), new StoredBackup(0)).timeMs();
       Start start =
           start(
@@ -174,6 +186,16 @@ final class Recoveries {
       old.delete();
     }
     return true;
+  }
+
+  /** The recovery of a table deletes every row that its query does not produce. */
+  private static void requireOnlyWriterOfTable(StoredQuery query, Metastore.Snapshot stored) {
+    for (StoredQuery other : otherWriters(query, stored)) {
+      if (query.sink().kind() == Definition.Kind.TABLE
+          && !other.sink().name().equals(query.sink().name())) {
+        throw failure(query, "query %s writes to its topic too".formatted(other.id()));
+      }
+    }
   }
 
   private Start start(StoredQuery query, Checkpoints old, List<Backups.Backup> backups)
@@ -195,9 +217,14 @@ final class Recoveries {
         return new Start(backup, offsets);
       }
     }
-    if (isStream
-        && (!old.isAssignedTo(query) || old.isReplaced() || query.predecessor().isPresent())) {
-      throw failure(query, "no backup fits, and an earlier statement has written some of its rows");
+    // Release 0.5.0 replaced a query without state, and left no trace of that.
+    boolean mayBeReplaced =
+        old.isReplaced()
+            || query.predecessor().isPresent()
+            || (PlanVersion.V2.name().equals(query.planVersion()) && !translation.stateful());
+    if (isStream && (!old.isAssignedTo(query) || mayBeReplaced)) {
+      throw failure(
+          query, "no backup fits, and an earlier statement may have written some of its rows");
     }
     for (Scan scan : translation.scans()) {
       Topic topic = source(query, scan, cluster);
@@ -235,13 +262,17 @@ final class Recoveries {
   }
 
   private void restart(StoredQuery query, Start start) throws IOException {
+    // A repeated attempt gets the same UUID, so that an interrupted one leaves no copy of the
+    // state.
+    UUID uuid = UUID.nameUUIDFromBytes(Utils.utf8(metastore.clusterId() + query.uuid()));
     StoredQuery draft =
         query
-            .on(host.serverId(), UUID.randomUUID().toString())
+            .on(host.serverId(), uuid.toString())
             .rebuilding(new Rebuild(Phase.FINISHING, "", null, null, null), query.startOffsets());
     Checkpoints checkpoints = host.checkpoints(draft);
     StoredQuery next;
     try {
+      checkpoints.delete();
       // The readers of the sink wait for a rebuild in this phase.
       next =
           draft.rebuilding(
@@ -289,6 +320,6 @@ final class Recoveries {
                 query.sink().kind() == Definition.Kind.TABLE
                     ? "Repeat its statement with CREATE OR REPLACE."
                     : "TERMINATE it, and create it again with 'auto.offset.reset' = 'latest', or"
-                          + " under another name."));
+                        + " under another name."));
   }
 }

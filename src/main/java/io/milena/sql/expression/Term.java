@@ -142,6 +142,24 @@ public record Term(
     }
   }
 
+  /** Returns a term that is NULL, and reports nothing, where this one fails. */
+  public Term orNull() {
+    Evaluator code = evaluator;
+    return lazy(
+        "OR_NULL",
+        type,
+        List.of(this),
+        frame -> {
+          @Nullable Object[] unobserved = Arrays.copyOf(frame, Math.max(1, frame.length));
+          unobserved[0] = null;
+          try {
+            return code.evaluate(unobserved);
+          } catch (RuntimeException | StackOverflowError _) {
+            return null;
+          }
+        });
+  }
+
   /** Returns this term with the fingerprint of an equivalent one. */
   public Term withFingerprint(String other) {
     return new Term(type, evaluator, inputs, deterministic, other, slot);

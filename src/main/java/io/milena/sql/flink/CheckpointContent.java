@@ -33,6 +33,7 @@ public final class CheckpointContent {
 
   private static final String WRITER = "writer_raw_states";
 
+  @SuppressWarnings("ArrayRecordComponent") // Entries are never compared.
   private record Entry(int version, byte[] data) {}
 
   private final Collection<OperatorState> operators;

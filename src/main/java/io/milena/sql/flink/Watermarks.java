@@ -61,6 +61,7 @@ final class Watermarks {
   private long lowest = SourceClock.NONE;
 
   private final long highest;
+  private long restored = SourceClock.NONE;
   private long emitted = SourceClock.NONE;
 
   Watermarks(String jobId, String scan, Settings settings) {
@@ -80,15 +81,18 @@ final class Watermarks {
       partitionsBySplit.put(split.splitId(), split.getPartition());
       clock.add(split.getPartition(), TimedSplit.streamTime(split));
     }
-    lowest =
-        Math.max(lowest, splits.stream().mapToLong(TimedSplit::watermark).min().orElse(lowest));
+    restored =
+        Math.max(restored, splits.stream().mapToLong(TimedSplit::watermark).min().orElse(restored));
+    lowest = Math.max(lowest, restored);
     // Partitions that were added since the checkpoint are assigned after the restored ones.
     clock.setAssignmentComplete(job.report().reads(scan, partitions()));
   }
 
-  /** Returns the last watermark, which can be that of an earlier job. */
+  /**
+   * Returns the last watermark that this or an earlier job has emitted, and not one that is due.
+   */
   long last() {
-    return Math.max(lowest, emitted);
+    return Math.max(restored, emitted);
   }
 
   /**

@@ -341,23 +341,27 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Returns the configuration of a topic, which is empty if the user may not see it. */
+  /** Returns the settings of a topic that the user may see. */
   public Map<String, String> config(Topic topic) {
-    Map<String, String> config = new HashMap<>();
-    if (topic.operations().contains(AclOperation.DESCRIBE_CONFIGS)) {
-      ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic.name());
-      StatementException.await(
-              admin.describeConfigs(List.of(resource)).all(),
-              "describe topic '" + topic.name() + "'")
-          .values()
-          .forEach(found ->
-              found.entries().stream()
-                  // A copy of the built-in retention would be an explicit limit.
-                  .filter(entry ->
-                      !entry.isDefault() || !entry.name().equals(TopicConfig.RETENTION_MS_CONFIG))
-                  .forEach(entry -> config.put(entry.name(), entry.value())));
+    if (!topic.operations().contains(AclOperation.DESCRIBE_CONFIGS)) {
+      String bootstrap = settings.getOrDefault(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, "");
+      return VisibleSettings.of(topic.name(), client.get(), RegistrySchemas.addresses(bootstrap));
     }
+    Map<String, String> config = new HashMap<>();
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic.name());
+    StatementException.await(
+            admin.describeConfigs(List.of(resource)).all(), "describe topic '" + topic.name() + "'")
+        .values()
+        .forEach(found ->
+            found.entries().stream()
+                .filter(entry -> isOwnSetting(entry.name(), entry.isDefault()))
+                .forEach(entry -> config.put(entry.name(), entry.value())));
     return config;
+  }
+
+  /** Returns false for the built-in retention, whose copy would be an explicit limit. */
+  static boolean isOwnSetting(String name, boolean isDefault) {
+    return !isDefault || !name.equals(TopicConfig.RETENTION_MS_CONFIG);
   }
 
   /** Returns the last stable offsets, before which all transactions are complete. */

@@ -10,8 +10,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * Finds out whether a source still has the records that a replay of a query needs. A user without
- * DescribeConfigs cannot see whether a topic is compacted, so its log is then searched for gaps.
+ * Finds out whether a source still has the records that a replay of a query needs. A node of
+ * release 0.5.0 does not tell every reader whether a topic is compacted, so its log is then
+ * searched for gaps.
  */
 public final class SourceHistory {
 
@@ -54,10 +55,8 @@ public final class SourceHistory {
 
   /** Returns whether a table can be read from its beginning at any later time. */
   public static boolean keepsAllRows(Cluster cluster, Topic table) {
-    String policy = cluster.config(table).get(TopicConfig.CLEANUP_POLICY_CONFIG);
-    return policy == null
-        ? loss(cluster, table, Scan.Kind.CHANGELOG, List.of()).isEmpty()
-        : policy.equals(TopicConfig.CLEANUP_POLICY_COMPACT);
+    return TopicConfig.CLEANUP_POLICY_COMPACT.equals(
+        cluster.config(table).get(TopicConfig.CLEANUP_POLICY_CONFIG));
   }
 
   /**

@@ -121,7 +121,10 @@ public final class StagingCopy {
           });
       if (!diff.compare()) {
         onDoubt.accept(
-            "a replay cannot distinguish them from those of other writers, or computes other rows");
+            trust == StreamDiff.Trust.OTHER_INPUT
+                ? "a table that the query looks up has lost its earlier rows"
+                : "a replay cannot distinguish them from those of other writers, or computes other"
+                      + " rows");
       }
       read(
           staging,

@@ -29,7 +29,9 @@ public final class StreamDiff {
     /** The query has written all rows, but a value can differ, for example with RANDOM(). */
     OWN_ROWS,
     /** The rows do not show which input they are from. */
-    NONE
+    NONE,
+    /** The replay can have rows that the query has rightly never written. */
+    OTHER_INPUT
   }
 
   private static final int HASH_BYTES = 16;
@@ -89,6 +91,7 @@ public final class StreamDiff {
           case EQUAL_ROWS -> true;
           case OWN_ROWS -> !hasUnexplained;
           case NONE -> !hasExisting;
+          case OTHER_INPUT -> false;
         };
   }
 

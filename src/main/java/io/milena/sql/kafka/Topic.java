@@ -40,7 +40,7 @@ public record Topic(
   }
 
   /**
-   * * Returns this topic if the user may perform an operation on it.
+   * Returns this topic if the user may perform an operation on it.
    *
    * @throws StatementException otherwise
    */

@@ -19,7 +19,7 @@ public record TopicLimits(boolean needsKey, int sizeMax, long beforeMaxMs, long 
   /** An upper bound for the bytes that a batch adds to the key and value of its only record. */
   private static final int BATCH_OVERHEAD = 96;
 
-  /** Returns the current limits. Only the producer's are known without DescribeConfigs. */
+  /** Returns the current limits. */
   public static TopicLimits of(Cluster cluster, String topic) {
     return of(cluster.find(topic).map(cluster::config).orElse(Map.of()));
   }

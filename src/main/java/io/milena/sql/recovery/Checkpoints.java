@@ -40,6 +40,7 @@ public record Checkpoints(Location directory) {
   private static final String CLUSTER_ID = "cluster.id";
   private static final String ERASED = "erased";
   private static final String REPLACED = "replaced";
+  private static final String INSERTED = "inserted";
 
   /** The suffix of a run distinguishes those that two servers have given the same number. */
   private static final Pattern NUMBERED = Pattern.compile("(?:chk-)?(\\d{1,18})(?:-\\w+)?");
@@ -114,6 +115,15 @@ public record Checkpoints(Location directory) {
 
   public boolean isReplaced() throws IOException {
     return directory.resolve(REPLACED).exists();
+  }
+
+  /** Records that {@code INSERT ... VALUES} has added rows to the query's table. */
+  public void markInsertedRows() throws IOException {
+    directory.resolve(INSERTED).write("");
+  }
+
+  public boolean hasInsertedRows() throws IOException {
+    return directory.resolve(INSERTED).exists();
   }
 
   /** Deletes all runs, and records that the query must be rebuilt before it can continue. */

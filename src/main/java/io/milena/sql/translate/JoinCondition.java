@@ -55,6 +55,18 @@ record JoinCondition(List<Equality> equalities, List<Term> others) {
         Grouping.concat(equalities, List.of(new Equality(left, right, test))), others);
   }
 
+  /** Returns a copy in which a left row has no match if its side of an equality fails. */
+  JoinCondition withoutLeftErrors() {
+    return new JoinCondition(
+        equalities.stream()
+            .map(each ->
+                each.left().slot() != null
+                    ? each
+                    : new Equality(each.left().orNull(), each.right(), each.test()))
+            .toList(),
+        others);
+  }
+
   private static boolean reads(Term side, List<Slot> rightSlots, boolean right) {
     return !side.inputs().isEmpty()
         && !Types.hasMap(side.type())

@@ -1,12 +1,12 @@
 package io.milena.sql.translate;
 
 import io.milena.sql.expression.InvalidCallException;
-import io.milena.sql.expression.Operators;
 import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Term;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
+import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.syntax.Expression;
 import io.milena.sql.syntax.Expression.Operator;
 import io.milena.sql.syntax.Query;
@@ -93,10 +93,17 @@ final class Memberships implements Binder.Extension {
       condition = condition.and(tested, value);
     }
     condition.equalities().forEach(each -> plan.repeatable(outer, position, each.test()));
+    // All rows are joined, so an error must wait until AND and OR have reached this test.
+    JoinCondition quiet = condition.withoutLeftErrors();
     Slot found =
-        table == null ? joinValues(inner, condition, position) : lookUp(table, condition, position);
-    return Operators.apply(
-        Operator.NOT, List.of(Operators.apply(Operator.IS_NULL, List.of(Term.of(found)))));
+        table == null ? joinValues(inner, quiet, position) : lookUp(table, quiet, position);
+    List<Term> operands = new ArrayList<>(List.of(Term.of(found)));
+    condition.equalities().stream()
+        .map(Equality::left)
+        .filter(tested -> tested.slot() == null)
+        .forEach(operands::add);
+    return Term.lenient(
+        "HAS_MATCH", Primitive.BOOLEAN, operands, arguments -> arguments.nullable(0) != null);
   }
 
   /** The columns of EXISTS are bound only to report their errors. */

@@ -64,7 +64,9 @@ class StreamDiffTest {
     "OWN_ROWS, 1a, 1a 2b, '', true",
     "EQUAL_ROWS, 1a 2b, 1a 2x, 2b, true",
     "NONE, 1a 2b, 1a, 2b, false",
-    "NONE, 1a, '', 1a, true"
+    "NONE, 1a, '', 1a, true",
+    "OTHER_INPUT, 1a, '', 1a, false",
+    "OTHER_INPUT, 1a, 1a 2b, '', true"
   })
   void findsTheMissingRowsOrDoubts(
       StreamDiff.Trust trust, String wanted, String existing, String missing, boolean isCertain) {
