@@ -230,12 +230,14 @@ class StreamRebuildIT {
         .hasMessageContainingAll("holds rows back", "20000 ms");
     assertThatThrownBy(() -> replace("SELECT k, id, id AS x FROM a${n}"))
         .hasMessageContaining("same streams");
-    replace(JOIN.formatted("LEFT", 10) + " AND a.id <> b.id");
-    send("B", 92);
+    assertThatThrownBy(() -> replace(JOIN.formatted("LEFT", 10) + " AND a.id <> b.id"))
+        .hasMessageContaining("another ON clause");
+    replace("\n" + JOIN.formatted("LEFT", 10) + " WHERE a.id > 0");
+    send("B", 104);
     send("A", 200);
 
     Await.until(() -> written().size() >= 3, "the waiting rows are written");
-    assertThat(written()).containsExactly(List.of(2, 0), List.of(92, 0), List.of(100, 92));
+    assertThat(written()).containsExactly(List.of(2, 0), List.of(92, 0), List.of(100, 104));
   }
 
   @Test

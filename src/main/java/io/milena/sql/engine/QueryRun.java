@@ -32,6 +32,7 @@ import io.milena.sql.recovery.JobReport;
 import io.milena.sql.recovery.QueryTotals;
 import io.milena.sql.recovery.RunDirectory;
 import io.milena.sql.syntax.Parser;
+import io.milena.sql.syntax.Query;
 import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Catalog;
@@ -178,11 +179,14 @@ final class QueryRun {
   }
 
   static StreamTiming timing(StoredQuery query) {
+    return StreamTiming.of(select(query));
+  }
+
+  static Query select(StoredQuery query) {
     Statement statement = Parser.parse(Script.Entry.of(query.statement()), query.types());
-    return StreamTiming.of(
-        statement instanceof Statement.CreateAs create
-            ? create.query()
-            : ((Statement.InsertSelect) statement).query());
+    return statement instanceof Statement.CreateAs create
+        ? create.query()
+        : ((Statement.InsertSelect) statement).query();
   }
 
   static String transactionalIdPrefix(StoredQuery query) {
@@ -235,7 +239,9 @@ final class QueryRun {
                     now.parallelism(),
                     setting,
                     now.equals(granted)
-                        ? "the server's process gives it no more, unlike a Flink cluster"
+                        ? "the server's process limits the tasks of each stage, and those of all"
+                              + " queries together. Lower the parallelism of other queries, or use"
+                              + " a Flink cluster"
                         : "each partition has one reader, and the order of its rows allows no more"
                             + " in the other stages"));
   }

@@ -70,6 +70,13 @@ record StreamRebuild(
           "it holds rows back for %s, and the new one for %s"
               .formatted(describe(earlier), describe(timing.waits())),
           position);
+    } else if (!StreamTiming.outerMatching(QueryRun.select(predecessor))
+        .equals(StreamTiming.outerMatching(QueryRun.select(query)))) {
+      throw rejection(
+          predecessor,
+          "its outer join holds rows back that have no match, and the new one has another ON clause"
+              + " or other inputs",
+          position);
     }
     Map<String, List<Long>> starts = new TreeMap<>(predecessor.startOffsets());
     if (translation.stateful()) {

@@ -5,6 +5,7 @@ import io.milena.sql.syntax.Query;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,12 +31,42 @@ public record StreamTiming(List<String> waits, long memoryMs, boolean dependsOnA
 
   private static final String IN_ORDER = "OVER or a pattern";
 
+  private static final Pattern POSITION = Pattern.compile("position=line \\d+:\\d+");
+
   /** Analyzes a query that has been translated. */
   public static StreamTiming of(Query query) {
     StreamTiming all = ofQuery(query);
     return all.waits.stream().allMatch(clause -> clause.startsWith(INNER))
         ? new StreamTiming(List.of(), all.memoryMs, all.dependsOnArrival)
         : all;
+  }
+
+  /**
+   * Describes what decides whether a row has a match, for each outer join that holds rows back. If
+   * that differs between two queries, one can write a row as matched, and the other as unmatched.
+   */
+  public static List<String> outerMatching(Query query) {
+    List<String> found = new ArrayList<>(outerMatching(query.from()));
+    List<Object> matching = new ArrayList<>(List.of(query.from()));
+    for (Query.Join join : query.joins()) {
+      found.addAll(outerMatching(join.source()));
+      matching.addAll(List.of(join.type(), join.source(), join.on()));
+      Query.Within within = join.within();
+      if (within != null && within.graceMs() != null && join.type() != Query.JoinType.INNER) {
+        found.add(POSITION.matcher(matching.toString()).replaceAll(""));
+      }
+    }
+    return found;
+  }
+
+  private static List<String> outerMatching(Query.Source source) {
+    return switch (source) {
+      case Query.Named _ -> List.of();
+      case Query.Derived derived -> outerMatching(derived.query());
+      case Query.Match match -> outerMatching(match.input());
+      case Query.Union union ->
+          union.branches().stream().flatMap(branch -> outerMatching(branch).stream()).toList();
+    };
   }
 
   private static StreamTiming ofQuery(Query query) {

@@ -3,6 +3,7 @@ package io.milena.sql.translate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.sql.syntax.Parser;
+import io.milena.sql.syntax.Query;
 import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import java.util.List;
@@ -16,8 +17,28 @@ class StreamTimingTest {
       "SELECT SUM(v) OVER (ORDER BY ROWTIME %s PRECEDING GRACE PERIOD 1 SECOND) FROM a";
 
   private static StreamTiming timing(String query) {
-    return StreamTiming.of(
-        ((Statement.Select) Parser.parse(Script.Entry.of(query), Map.of())).query());
+    return StreamTiming.of(parse(query));
+  }
+
+  private static Query parse(String query) {
+    return ((Statement.Select) Parser.parse(Script.Entry.of(query), Map.of())).query();
+  }
+
+  private static List<String> matching(String query) {
+    return StreamTiming.outerMatching(parse(query));
+  }
+
+  @Test
+  void onlyTheConditionAndTheInputsOfAWaitingOuterJoinDecideItsMatches() {
+    String within = "2 SECONDS GRACE PERIOD 1 SECOND";
+    String outer = JOIN.formatted("LEFT", within);
+
+    assertThat(matching(outer))
+        .isNotEmpty()
+        .isEqualTo(matching("SELECT *\n FROM (" + outer + " WHERE a.v > 1) s"))
+        .isNotEqualTo(matching(outer + " AND b.v > 1"))
+        .isNotEqualTo(matching(outer.replace("JOIN b", "JOIN (SELECT * FROM b WHERE v > 1) b")));
+    assertThat(matching(JOIN.formatted("", within))).isEmpty();
   }
 
   @Test
