@@ -15,7 +15,6 @@ import io.milena.sql.translate.SelectList.Item;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +28,7 @@ final class Memberships implements Binder.Extension {
   private final QueryPlanner planner;
   private final Relation outer;
   private final Definition leftmost;
-  private final Map<Expression, Term> tests = new IdentityHashMap<>();
+  private final IdentityHashMap<Expression, Term> tests = new IdentityHashMap<>();
 
   /** Joins the subqueries of a condition to rows whose time comes from {@code leftmost}. */
   Memberships(
