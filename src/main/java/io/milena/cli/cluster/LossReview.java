@@ -99,7 +99,7 @@ final class LossReview {
         lines.add(noLoss());
       }
     } finally {
-      // What has been given up is reported even if a later partition fails.
+      // The accepted losses are reported even if a later partition fails.
       if (!lines.isEmpty()) {
         output.either(String.join("\n", lines), json);
       }

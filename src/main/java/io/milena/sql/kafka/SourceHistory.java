@@ -11,7 +11,7 @@ import org.apache.kafka.common.config.TopicConfig;
 
 /**
  * Finds out whether a source still has the records that a replay of a query needs. A node of
- * release 0.5.0 does not tell every reader whether a topic is compacted, so its log is then
+ * release 0.5.0 does not show every reader whether a topic is compacted, so its log is then
  * searched for gaps.
  */
 public final class SourceHistory {
