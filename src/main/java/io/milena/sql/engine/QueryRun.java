@@ -240,8 +240,8 @@ final class QueryRun {
                     setting,
                     now.equals(granted)
                         ? "the server's process limits the tasks of each stage, and those of all"
-                              + " queries together. Lower the parallelism of other queries, or use"
-                              + " a Flink cluster"
+                            + " queries together. Lower the parallelism of other queries, or use"
+                            + " a Flink cluster"
                         : "each partition has one reader, and the order of its rows allows no more"
                             + " in the other stages"));
   }

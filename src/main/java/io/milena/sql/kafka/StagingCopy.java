@@ -124,7 +124,7 @@ public final class StagingCopy {
             trust == StreamDiff.Trust.OTHER_INPUT
                 ? "a table that the query looks up has lost its earlier rows"
                 : "a replay cannot distinguish them from those of other writers, or computes other"
-                      + " rows");
+                    + " rows");
       }
       read(
           staging,

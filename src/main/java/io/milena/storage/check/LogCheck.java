@@ -239,9 +239,9 @@ public final class LogCheck implements LogScan.Listener {
               description
                   + (awaitsReplay
                       ? "; the next startup restores this data from the journal, or truncates it if"
-                            + " it was never flushed"
+                          + " it was never flushed"
                       : "; this data was never flushed: the next startup automatically truncates"
-                            + " it"));
+                          + " it"));
       case UNRECORDED, OVERLAPPING ->
           note(file, description + "; the next startup quarantines these records");
       case MISSING ->
