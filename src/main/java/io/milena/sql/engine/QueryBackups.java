@@ -101,7 +101,7 @@ final class QueryBackups implements AutoCloseable {
       } else {
         take(query, job, backup, cluster);
       }
-    } catch (IOException | ExecutionException | TimeoutException | StatementException failure) {
+    } catch (IOException | ExecutionException | TimeoutException | RuntimeException failure) {
       LOG.warn("Cannot back up query {}: {}", query.id(), StatementException.describe(failure));
       backup.delete();
       return;
