@@ -5,7 +5,8 @@ import org.apache.kafka.common.config.TopicConfig;
 
 /**
  * The settings of a topic that determine which records it accepts and keeps. A client cannot
- * interpret the records without them, so any reader or writer of the topic may request them.
+ * interpret the records without them, so any reader or writer of the topic may request them, unless
+ * that is denied explicitly.
  */
 public final class RecordSettings {
 

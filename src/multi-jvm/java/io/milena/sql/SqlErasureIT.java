@@ -20,6 +20,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -135,25 +136,26 @@ class SqlErasureIT {
           CREATE STREAM numbered AS
             SELECT v.id, CAST(name AS INT) AS n FROM visits v JOIN customers c ON v.id = c.id
           """);
-      // The first letter has no row of the table, and creates the topic without a retention.
+      // Only the reason for the second letter has a value of the table.
       server.produce("visits", "a", "invalid", "a", "{}");
-      ConfigResource letters =
-          new ConfigResource(ConfigResource.Type.TOPIC, "visits-sql-dead-letters");
+      String kept = "visits-sql-dead-letters";
+      String expiring = kept + "-expiring";
       Await.until(
           () ->
-              admin.listTopics().names().get().contains(letters.name())
-                  && server.consume(letters.name()).size() == 2,
+              admin.listTopics().names().get().containsAll(List.of(kept, expiring))
+                  && !server.consume(expiring).isEmpty(),
           "both records are dead letters");
-      assertThat(
-              admin
-                  .describeConfigs(List.of(letters))
-                  .all()
-                  .get()
-                  .get(letters)
-                  .get("retention.ms")
-                  .source())
+      assertThat(server.consume(kept)).extracting(ConsumerRecord::value).containsExactly("invalid");
+      assertThat(server.consume(expiring)).extracting(ConsumerRecord::value).containsExactly("{}");
+      assertThat(retention(admin, kept).isDefault()).isTrue();
+      assertThat(retention(admin, expiring).source())
           .isEqualTo(ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG);
     }
+  }
+
+  private static ConfigEntry retention(Admin admin, String topic) throws Exception {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    return admin.describeConfigs(List.of(resource)).all().get().get(resource).get("retention.ms");
   }
 
   /** Returns the files that contain any part of some texts, and throws if one disappears. */

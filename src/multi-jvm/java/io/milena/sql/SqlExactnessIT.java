@@ -632,7 +632,7 @@ class SqlExactnessIT {
         """);
 
     assertThat(rows(client, "SELECT * FROM ${n}_R")).containsExactly("[2,2]", "[3,null]");
-    assertThat(server.consume(n + "_S-sql-dead-letters"))
+    assertThat(server.consume(n + "_S-sql-dead-letters-expiring"))
         .map(ConsumerRecord::value)
         .containsExactly("{\"ID\":1}");
   }

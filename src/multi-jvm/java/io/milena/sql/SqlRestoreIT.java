@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.NodeProcesses;
 import io.milena.node.Await;
 import io.milena.testing.process.NodeProcess;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -84,9 +85,16 @@ class SqlRestoreIT {
         SqlServerProcess original =
             new SqlServerProcess(directory.resolve("first"), node.bootstrap())) {
       original.start(options);
+      Path obstacle;
+      try (Admin admin = original.admin()) {
+        String clusterId = admin.describeCluster().clusterId().get();
+        obstacle = Files.createFile(directory.resolve("bucket/sql", clusterId, "backups"));
+      }
       order(original, 1, 2);
       original.client().execute(QUERIES);
       awaitResults(original, 1, 2);
+      original.awaitFailure("TOTALS", "Cannot back up the query");
+      Files.delete(obstacle);
       Await.await("each query has a backup")
           .atMost(Duration.ofMinutes(2))
           .pollInterval(Duration.ofSeconds(1))
@@ -118,6 +126,8 @@ class SqlRestoreIT {
         order(server, 5);
         server.start(options);
         server.client().execute("RESUME ALL");
+        server.kill(); // The recovery has only begun.
+        server.start(options);
         awaitResults(server, 1, 2, 3, 4, 5);
         Await.until(() -> !server.query("COPIED").has("rebuild"), "the stream is recovered");
         order(server, 6);

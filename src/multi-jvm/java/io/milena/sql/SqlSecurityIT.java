@@ -29,9 +29,13 @@ import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
@@ -408,6 +412,15 @@ class SqlSecurityIT {
     server.produce("balances", "a", "{\"v\":1}", "a", "{\"v\":20}", "b", "{\"v\":300}");
 
     assertThat(rows(client, "SELECT SUM(v) FROM balances")).containsExactly("[320]");
+
+    AclBinding denial =
+        new AclBinding(
+            new ResourcePattern(ResourceType.TOPIC, "balances", PatternType.LITERAL),
+            new AccessControlEntry(
+                "User:pia", "*", AclOperation.DESCRIBE_CONFIGS, AclPermissionType.DENY));
+    admin.createAcls(List.of(denial)).all().get();
+    assertThatThrownBy(() -> rows(client, "SELECT SUM(v) FROM balances"))
+        .hasMessageContaining("denied the cleanup.policy of topic 'balances'");
   }
 
   @Test

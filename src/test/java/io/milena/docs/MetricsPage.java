@@ -195,7 +195,7 @@ final class MetricsPage {
         new ServiceHealth(
             "default",
             1,
-            List.of(new QueryHealth("REVENUE", "running", 0L, 0L, 0, 0, 0, 0, false)));
+            List.of(new QueryHealth("REVENUE", "running", 0L, 0L, 0, 0, 0, 0, false, false)));
     PrometheusRegistry registry = new PrometheusRegistry();
     registry.register(
         new PipelineCollector(

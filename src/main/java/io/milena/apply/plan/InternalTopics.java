@@ -12,7 +12,7 @@ public final class InternalTopics {
   /** The names that Kafka Streams and SQL give to their topics. */
   private static final Pattern GENERATED =
       Pattern.compile(
-          "_.*|.+-(changelog|repartition|subscription-(registration|response)-topic|sql-dead-letters)"
+          "_.*|.+-(changelog|repartition|subscription-(registration|response)-topic|sql-dead-letters(-expiring)?)"
               + "|.+-KTABLE-FK-JOIN-SUBSCRIPTION-.*-topic");
 
   private InternalTopics() {}

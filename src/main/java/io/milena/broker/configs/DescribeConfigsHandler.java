@@ -8,6 +8,7 @@ import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
+import io.milena.security.Decision;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -108,7 +109,10 @@ public final class DescribeConfigsHandler implements ApiHandler {
     return CompletableFuture.completedStage(response);
   }
 
-  /** Returns whether a reader or writer of a topic names only its {@link RecordSettings}. */
+  /**
+   * Returns whether a reader or writer of a topic names only its {@link RecordSettings}, and
+   * neither an ACL nor a custom authorizer decides about DescribeConfigs.
+   */
   private static boolean isOnlyAboutOwnRecords(
       RequestContext context, DescribeConfigsResource resource) {
     List<String> keys = resource.configurationKeys();
@@ -117,7 +121,16 @@ public final class DescribeConfigsHandler implements ApiHandler {
         && !keys.isEmpty()
         && RecordSettings.NAMES.containsAll(keys)
         && (context.allows(AclOperation.READ, ResourceType.TOPIC, resource.resourceName())
-            || context.allows(AclOperation.WRITE, ResourceType.TOPIC, resource.resourceName()));
+            || context.allows(AclOperation.WRITE, ResourceType.TOPIC, resource.resourceName()))
+        && context
+                .authorizer()
+                .explain(
+                    context.principal(),
+                    context.clientAddress().getAddress(),
+                    AclOperation.DESCRIBE_CONFIGS,
+                    ResourceType.TOPIC,
+                    resource.resourceName())
+            instanceof Decision.WithoutRule;
   }
 
   private static boolean isRequested(DescribeConfigsResource resource, String name) {

@@ -138,11 +138,13 @@ public final class TopicCatalog implements Catalog {
 
   private Definition infer(String name) {
     Topic topic = cluster.require(name, AclOperation.READ);
-    boolean isCompacted =
-        cluster
-            .config(topic)
-            .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
-            .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+    Map<String, String> config = cluster.config(topic);
+    if (!config.containsKey(TopicConfig.CLEANUP_POLICY_CONFIG)) {
+      throw new StatementException(
+          "You are denied the cleanup.policy of topic '%s', which determines whether it is a stream or a table. Declare it with CREATE STREAM or CREATE TABLE, or ask for DescribeConfigs on it."
+              .formatted(name));
+    }
+    boolean isCompacted = Cluster.isCompacted(config);
     try {
       Definition inferred =
           TopicInference.infer(

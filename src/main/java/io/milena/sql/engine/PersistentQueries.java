@@ -37,6 +37,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -487,6 +488,11 @@ final class PersistentQueries implements AutoCloseable {
     find(query).ifPresent(run -> run.onFailure(failure));
   }
 
+  /** See {@link QueryRun#onBackup}. */
+  synchronized void onBackup(StoredQuery query, @Nullable String problem) {
+    find(query).ifPresent(run -> run.onBackup(problem));
+  }
+
   QueryGraph graph() {
     return graph;
   }
@@ -499,7 +505,7 @@ final class PersistentQueries implements AutoCloseable {
   /** Returns the health of the queries of this server, as their owners see it. */
   List<QueryHealth> health() {
     return runs.values().stream()
-        .map(run -> run.status(users.apply(run.query().owner()).cluster()).health(run.query()))
+        .map(run -> run.health(users.apply(run.query().owner()).cluster()))
         .toList();
   }
 

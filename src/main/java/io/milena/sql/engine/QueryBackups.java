@@ -102,11 +102,16 @@ final class QueryBackups implements AutoCloseable {
         take(query, job, backup, cluster);
       }
     } catch (IOException | ExecutionException | TimeoutException | RuntimeException failure) {
-      LOG.warn("Cannot back up query {}: {}", query.id(), StatementException.describe(failure));
+      String problem = StatementException.describe(failure);
+      LOG.warn("Cannot back up query {}: {}", query.id(), problem);
+      if (!job.end().isDone()) {
+        persistent.onBackup(query, problem);
+      }
       backup.delete();
       return;
     }
     metastore.putBackup(query, new StoredBackup(nowMs));
+    persistent.onBackup(query, null);
   }
 
   private void take(StoredQuery query, RunningJob job, Backups.Backup backup, Cluster cluster)

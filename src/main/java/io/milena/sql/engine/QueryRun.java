@@ -17,6 +17,7 @@ import io.milena.sql.flink.RunSettings;
 import io.milena.sql.flink.RunningJob;
 import io.milena.sql.flink.TableWriters;
 import io.milena.sql.flink.Tolerance;
+import io.milena.sql.http.QueryHealth;
 import io.milena.sql.http.QueryPositions;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
@@ -93,6 +94,7 @@ final class QueryRun {
   private volatile StoredQuery query;
   private volatile @Nullable RunningJob job;
   private volatile QueryStatus.@Nullable Failure failure;
+  private volatile QueryStatus.@Nullable Failure backupFailure;
   private volatile double recordsPerSecond;
 
   /** The totals, and the report of the current job up to which they count. */
@@ -521,6 +523,19 @@ final class QueryRun {
     retryNanos = System.nanoTime() + Durations.toNanos(delayMs);
   }
 
+  /**
+   * Notes the result of a backup, whose failure does not stop the job.
+   *
+   * @param problem the cause of its failure, or null
+   */
+  void onBackup(@Nullable String problem) {
+    backupFailure =
+        problem == null
+            ? null
+            : new QueryStatus.Failure(
+                System.currentTimeMillis(), "Cannot back up the query: " + problem);
+  }
+
   boolean hasFailedWithin(Duration time) {
     QueryStatus.Failure last = failure;
     return last != null && System.currentTimeMillis() - last.timeMs() < time.toMillis();
@@ -588,6 +603,7 @@ final class QueryRun {
     JobReport read = current.filter(this::isComplete).orElse(JobReport.at(totals.positions()));
     Optional<Long> checkpointAgeMs = checkpointAgeMs();
     QueryLag lag = QueryLag.of(query, read, checkpointAgeMs, transactions, cluster);
+    QueryStatus.Failure ofBackup = backupFailure;
     return new QueryStatus(
         state(current.isPresent(), isReading),
         lag.offsets(),
@@ -597,7 +613,11 @@ final class QueryRun {
         checkpointAgeMs.orElse(null),
         placement().orElse(null),
         parallelismLimit().orElse(null),
-        failure);
+        isReading && ofBackup != null ? ofBackup : failure);
+  }
+
+  QueryHealth health(Cluster cluster) {
+    return status(cluster).health(query, backupFailure != null && job().isPresent());
   }
 
   /** A query that fails whenever it starts must not appear to be running in between. */

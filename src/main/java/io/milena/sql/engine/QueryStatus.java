@@ -49,7 +49,7 @@ record QueryStatus(
   }
 
   /** Omits the failure, which can quote records. */
-  QueryHealth health(StoredQuery query) {
+  QueryHealth health(StoredQuery query, boolean hasFailedBackup) {
     return new QueryHealth(
         query.id(),
         state.name().toLowerCase(Locale.ROOT),
@@ -59,6 +59,7 @@ record QueryStatus(
         totals.late(),
         totals.errors(),
         totals.lastLossMs(),
-        PlanVersion.V2.name().equals(query.planVersion()));
+        PlanVersion.V2.name().equals(query.planVersion()),
+        hasFailedBackup);
   }
 }

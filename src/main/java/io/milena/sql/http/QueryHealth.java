@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastLossMs when one of these numbers last increased, in milliseconds since the epoch, or 0
  * @param hasOldRules whether the query has a plan version that can lose values without counting
  *     them
+ * @param hasFailedBackup whether the last attempt to take a savepoint for a restore has failed
  */
 public record QueryHealth(
     String id,
@@ -24,7 +25,8 @@ public record QueryHealth(
     long late,
     long errors,
     long lastLossMs,
-    boolean hasOldRules) {
+    boolean hasOldRules,
+    boolean hasFailedBackup) {
   /** The request with which a node gets a JSON array of these records from a server. */
   public static final String RESOURCE = "GET /query-health";
 

@@ -24,7 +24,8 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
   static ServiceHealth of(String service, int servers, Set<String> ids, List<QueryHealth> reports) {
     Map<String, QueryHealth> queries = new TreeMap<>();
     ids.forEach(id ->
-        queries.put(id, new QueryHealth(id, QueryHealth.STOPPED, null, null, 0, 0, 0, 0, false)));
+        queries.put(
+            id, new QueryHealth(id, QueryHealth.STOPPED, null, null, 0, 0, 0, 0, false, false)));
     reports.forEach(report -> queries.replace(report.id(), report));
     return new ServiceHealth(service, servers, List.copyOf(queries.values()));
   }
@@ -93,6 +94,15 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                     + " values of a collection, and by default can repeat rows after a crash.",
                 "Run its statement again with `CREATE OR REPLACE`."));
       }
+      if (query.hasFailedBackup()) {
+        findings.add(
+            finding(
+                Finding.Severity.WARNING,
+                query,
+                "cannot be backed up",
+                "It has no recent savepoint, so it may not continue in a restored cluster.",
+                "To see the error, run `SHOW QUERIES` in `bin/milena sql`."));
+      }
       if (query.lastLossMs() > 0) {
         findings.add(
             finding(
@@ -107,7 +117,7 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                         Finding.count(query.late(), "late record"),
                         Finding.count(query.errors(), "failed expression"),
                         Instant.ofEpochMilli(query.lastLossMs())),
-                "The topics whose names end with `-sql-dead-letters` have the records, with the"
+                "The topics whose names contain `-sql-dead-letters` have the records, with the"
                     + " reasons in their headers. Correct them and produce them again. If a column"
                     + " of the source has a new type, run the query's statement again with `CREATE"
                     + " OR REPLACE`."));

@@ -359,6 +359,13 @@ public final class Cluster implements AutoCloseable {
     return config;
   }
 
+  /** Returns whether the settings of a topic show that it is compacted. */
+  public static boolean isCompacted(Map<String, String> config) {
+    return config
+        .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
+        .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+  }
+
   /** Returns false for the built-in retention, whose copy would be an explicit limit. */
   static boolean isOwnSetting(String name, boolean isDefault) {
     return !isDefault || !name.equals(TopicConfig.RETENTION_MS_CONFIG);

@@ -9,21 +9,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Copies the records that a query rejects to the dead-letter topic of their source, with the
@@ -32,6 +26,10 @@ import org.slf4j.LoggerFactory;
 public final class DeadLetters {
 
   private static final String SUFFIX = QueryReaders.DEAD_LETTERS_SUFFIX;
+
+  /** The letters that must expire do not share a topic with those that must stay. */
+  private static final String EXPIRING_SUFFIX = SUFFIX + "-expiring";
+
   private static final String HEADER_PREFIX = "__streams.errors.";
   private static final int TOPIC_NAME_LENGTH_MAX = 249;
 
@@ -47,7 +45,7 @@ public final class DeadLetters {
   /** The retention of the letters that can have the values of a table's row. */
   private static final String ERASURE_MS = Long.toString(Duration.ofDays(7).toMillis());
 
-  private static final Logger LOG = LoggerFactory.getLogger(DeadLetters.class);
+  private record Ensured(String source, boolean mustExpire, String name, long timeNanos) {}
 
   private record Position(
       String topic, int partition, long offset, long timestamp, String reason) {}
@@ -55,18 +53,15 @@ public final class DeadLetters {
   private final Cluster cluster;
   private final SequencedSet<Position> copied = new LinkedHashSet<>();
 
-  private String ensuredTopic = "";
-  private long ensuredNanos;
-  private boolean isEnsuredToExpire;
+  private @Nullable Ensured ensured;
 
   DeadLetters(Cluster cluster) {
     this.cluster = cluster;
   }
 
-  /** Returns the name of a topic's dead-letter topic. */
-  public static String topicFor(String topic) {
-    return topic.substring(0, Math.min(topic.length(), TOPIC_NAME_LENGTH_MAX - SUFFIX.length()))
-        + SUFFIX;
+  private static String topicFor(String topic, String suffix) {
+    return topic.substring(0, Math.min(topic.length(), TOPIC_NAME_LENGTH_MAX - suffix.length()))
+        + suffix;
   }
 
   /**
@@ -75,23 +70,17 @@ public final class DeadLetters {
    * @param record the record; its offset is negative if it is a row that could not be written
    * @param mustExpire whether the record or the reason can have values of a table, which must not
    *     outlast the deletion of their row
+   * @return the name of the topic that has the copy
    * @throws StatementException if the topic cannot be created or written to
    */
-  synchronized void copy(ConsumerRecord<byte[], byte[]> record, String reason, boolean mustExpire) {
+  synchronized String copy(
+      ConsumerRecord<byte[], byte[]> record, String reason, boolean mustExpire) {
+    String topic = ensure(record.topic(), mustExpire);
     Position position =
         new Position(
             record.topic(), record.partition(), record.offset(), record.timestamp(), reason);
     if (record.offset() >= 0 && copied.contains(position)) {
-      return;
-    }
-    String topic = topicFor(record.topic());
-    if (!topic.equals(ensuredTopic)
-        || (mustExpire && !isEnsuredToExpire)
-        || System.nanoTime() - ensuredNanos > ENSURE_INTERVAL.toNanos()) {
-      ensure(topic, mustExpire);
-      isEnsuredToExpire = mustExpire;
-      ensuredTopic = topic;
-      ensuredNanos = System.nanoTime();
+      return topic;
     }
     Headers headers = new RecordHeaders(record.headers().toArray());
     headers.add(HEADER_PREFIX + "topic", Utils.utf8(record.topic()));
@@ -111,36 +100,30 @@ public final class DeadLetters {
     if (copied.size() > REMEMBERED_MAX) {
       copied.removeFirst();
     }
+    return topic;
   }
 
-  private void ensure(String name, boolean mustExpire) {
-    Map<String, String> config = new HashMap<>();
-    config.put(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, Integer.toString(Cluster.BATCH_SIZE_MAX));
-    if (mustExpire) {
-      config.put(TopicConfig.RETENTION_MS_CONFIG, ERASURE_MS);
-    }
-    Topic topic =
-        cluster.ensure(new NewTopic(name, Optional.of(1), Optional.empty()).configs(config));
-    // The built-in retention keeps dead letters. One that an operator has set stays as it is.
-    if (mustExpire && !cluster.config(topic).containsKey(TopicConfig.RETENTION_MS_CONFIG)) {
-      if (topic.operations().contains(AclOperation.ALTER_CONFIGS)) {
-        AlterConfigOp change =
-            new AlterConfigOp(
-                new ConfigEntry(TopicConfig.RETENTION_MS_CONFIG, ERASURE_MS),
-                AlterConfigOp.OpType.SET);
-        var _ =
-            StatementException.await(
-                cluster
-                    .admin()
-                    .incrementalAlterConfigs(
-                        Map.of(
-                            new ConfigResource(ConfigResource.Type.TOPIC, name), List.of(change)))
-                    .all(),
-                "set the retention of topic '" + name + "'");
-      } else if (!name.equals(ensuredTopic) || !isEnsuredToExpire) {
-        LOG.warn("Topic {} can have the rows of a table. Check that it has a retention.ms.", name);
+  /** Returns the topic for a letter, and creates it if necessary. */
+  private String ensure(String source, boolean mustExpire) {
+    if (ensured == null
+        || !ensured.source().equals(source)
+        || ensured.mustExpire() != mustExpire
+        || System.nanoTime() - ensured.timeNanos() > ENSURE_INTERVAL.toNanos()) {
+      // The nodes let all letters of a compacted topic expire; see QueryReaders.
+      String name = topicFor(source, mustExpire && !isCompacted(source) ? EXPIRING_SUFFIX : SUFFIX);
+      Map<String, String> config = new HashMap<>();
+      config.put(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, Integer.toString(Cluster.BATCH_SIZE_MAX));
+      if (mustExpire) {
+        config.put(TopicConfig.RETENTION_MS_CONFIG, ERASURE_MS);
       }
+      var _ = cluster.ensure(new NewTopic(name, Optional.of(1), Optional.empty()).configs(config));
+      ensured = new Ensured(source, mustExpire, name, System.nanoTime());
     }
+    return ensured.name();
+  }
+
+  private boolean isCompacted(String topic) {
+    return cluster.find(topic).map(cluster::config).filter(Cluster::isCompacted).isPresent();
   }
 
   private void write(

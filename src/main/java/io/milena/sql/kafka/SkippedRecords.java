@@ -67,10 +67,10 @@ public final class SkippedRecords {
     if (isMuted) {
       return;
     }
-    String copy = "See topic '%s'.".formatted(DeadLetters.topicFor(record.topic()));
+    String copy = "";
     try {
       if (isPersistent || count.get() < TRANSIENT_COPIES_MAX) {
-        deadLetters.copy(record, reason, mustExpire);
+        copy = "See topic '%s'.".formatted(deadLetters.copy(record, reason, mustExpire));
       }
     } catch (StatementException failure) {
       // A record that is too large to copy would block the query forever. It remains in its topic.

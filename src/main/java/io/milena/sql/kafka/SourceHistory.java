@@ -10,9 +10,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * Finds out whether a source still has the records that a replay of a query needs. A node of
- * release 0.5.0 does not show every reader whether a topic is compacted, so its log is then
- * searched for gaps.
+ * Finds out whether a source still has the records that a replay of a query needs. If the user may
+ * not see whether a topic is compacted, its log is searched for gaps.
  */
 public final class SourceHistory {
 
@@ -74,9 +73,7 @@ public final class SourceHistory {
     if (retentionMs == null) {
       return downtime.compareTo(DEFAULT_DELETE_RETENTION) > 0 && hasGaps(cluster, unread);
     }
-    return config
-            .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
-            .contains(TopicConfig.CLEANUP_POLICY_COMPACT)
+    return Cluster.isCompacted(config)
         && downtime.toMillis() > Long.parseLong(retentionMs)
         && cluster.endOffsets(unread.keySet()).entrySet().stream()
             .anyMatch(end -> end.getValue() > unread.getOrDefault(end.getKey(), 0L));

@@ -29,9 +29,7 @@ public record TopicLimits(boolean needsKey, int sizeMax, long beforeMaxMs, long 
         !"LogAppendTime".equals(config.get(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG));
     Map<String, String> times = keepsTimestamps ? config : Map.of();
     return new TopicLimits(
-        config
-            .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
-            .contains(TopicConfig.CLEANUP_POLICY_COMPACT),
+        Cluster.isCompacted(config),
         (int) Math.min(Cluster.BATCH_SIZE_MAX, limit(config, TopicConfig.MAX_MESSAGE_BYTES_CONFIG)),
         limit(times, TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG),
         limit(times, TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG));

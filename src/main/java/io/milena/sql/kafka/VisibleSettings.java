@@ -36,7 +36,7 @@ final class VisibleSettings {
   private VisibleSettings() {}
 
   /**
-   * Returns the settings, or none if the user may neither read nor write the topic.
+   * Returns the settings, or none if the user may not see them.
    *
    * @throws StatementException if none of the nodes can describe it
    */

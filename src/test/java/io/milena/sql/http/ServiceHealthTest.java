@@ -11,7 +11,8 @@ class ServiceHealthTest {
   private static final long NOW_MS = Duration.ofDays(10).toMillis();
 
   private static QueryHealth query(String id, String state, long lastLossMs) {
-    return new QueryHealth(id, state, 0L, 0L, lastLossMs > 0 ? 1 : 0, 0, 0, lastLossMs, false);
+    return new QueryHealth(
+        id, state, 0L, 0L, lastLossMs > 0 ? 1 : 0, 0, 0, lastLossMs, false, false);
   }
 
   @Test
@@ -27,7 +28,7 @@ class ServiceHealthTest {
                 query("C", "error", 0),
                 query("D", "running", NOW_MS),
                 query("E", "running", 1),
-                new QueryHealth("G", "starting", 7L, 360_000L, 0, 0, 0, 0, false),
+                new QueryHealth("G", "starting", 7L, 360_000L, 0, 0, 0, 0, false, true),
                 query("TERMINATED", "error", 0)));
 
     assertThat(health.findings(NOW_MS))
@@ -38,7 +39,8 @@ class ServiceHealthTest {
             "CRITICAL Query C has failed",
             "WARNING Query D has rejected records",
             "NOTE Query E has rejected records",
-            "WARNING Query G is behind");
+            "WARNING Query G is behind",
+            "WARNING Query G cannot be backed up");
   }
 
   @Test
