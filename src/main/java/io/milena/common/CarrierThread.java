@@ -24,8 +24,8 @@ public class CarrierThread extends Thread {
   }
 
   /**
-   * Returns a factory of numbered daemon threads, which run the replica actors that they notify of
-   * a flush. This saves a thread handoff in fsync mode.
+   * Returns a factory of numbered daemon threads, which run the replica actors that they notify,
+   * for example of a flush. This saves a thread handoff.
    */
   public static ThreadFactory factory(String name) {
     AtomicInteger number = new AtomicInteger();

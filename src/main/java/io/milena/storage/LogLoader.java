@@ -117,8 +117,12 @@ final class LogLoader implements LogScan.Listener {
     this.names = LogFiles.names(directory);
     ManifestFile.Content stored = replayed.stored();
     Uuid topicId = replayed.state().topicId();
-    boolean isUsed = LogListing.isUsed(directory, names);
-    this.status = RecoveryTable.classify(stored, topicId, partition.partition(), isUsed, state);
+    int index = partition.partition();
+    this.status =
+        RecoveryTable.isValid(stored, topicId, index, state)
+            ? ManifestStatus.VALID
+            : RecoveryTable.classify(
+                stored, topicId, index, LogListing.isUsed(directory, names), state);
     if (status == ManifestStatus.FOREIGN) {
       quarantineDirectory(stored);
     }

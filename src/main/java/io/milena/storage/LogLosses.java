@@ -47,6 +47,9 @@ final class LogLosses {
         && found.stream().noneMatch(each -> each.contains(reported))) {
       found.add(range(log, Kind.SUSPECT, reported, log.view.endOffset(log.view.floor(reported))));
     }
+    if (found.isEmpty()) {
+      return List.of();
+    }
     return found.stream()
         .filter(each -> each.nextOffset() > Math.max(each.firstOffset(), log.logStartOffset))
         .map(each ->

@@ -127,7 +127,7 @@ public final class PartitionLog implements ReplicatedLog {
       OpenState state) {
     long startNanos = clock.monotonicNanos();
     try {
-      if (!Files.isDirectory(directory)) {
+      if (manifest.stored() == null && !Files.isDirectory(directory)) {
         Files.createDirectories(directory);
       }
       LogLoader loader = new LogLoader(directory, partition, manifest, config, state, clock);

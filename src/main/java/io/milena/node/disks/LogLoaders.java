@@ -1,7 +1,7 @@
 package io.milena.node.disks;
 
+import io.milena.common.CarrierThread;
 import io.milena.common.ElasticExecutor;
-import io.milena.common.threads.Threads;
 import java.lang.management.ManagementFactory;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The threads that open and recover logs. During the startup, {@code
- * num.recovery.threads.per.data.dir} is a strict limit, because recovery is expected to be slow.
+ * num.recovery.threads.per.data.dir} is a strict limit, because recovery is expected to be slow. A
+ * thread also runs the actor to which it hands a log, which costs less than waking another one.
  */
 public final class LogLoaders extends ElasticExecutor {
 
@@ -20,7 +21,7 @@ public final class LogLoaders extends ElasticExecutor {
 
   /** Creates a pool that opens this many logs at a time. */
   public LogLoaders(int threads) {
-    super(threads, Threads.numbered("log-loader"));
+    super(threads, CarrierThread.factory("milena-log-loader"));
     setElastic(false);
   }
 

@@ -111,7 +111,9 @@ public final class LogDirectories {
 
   /** Returns the usable directories in configuration order. */
   public List<LogDirectory> usable() {
-    return ordered.stream().filter(usable::containsKey).toList();
+    return usable.size() == ordered.size()
+        ? ordered
+        : ordered.stream().filter(usable::containsKey).toList();
   }
 
   /** Lists the quarantined logs in all usable directories. Blocks on the disks. */
@@ -168,10 +170,12 @@ public final class LogDirectories {
    * log.
    */
   @Nullable LogDirectory checkpointedIn(Checkpoint.Key log) {
-    return usable().stream()
-        .filter(directory -> checkpoints(directory).logs().containsKey(log))
-        .findFirst()
-        .orElse(null);
+    for (LogDirectory directory : ordered) {
+      if (checkpoints(directory).logs().containsKey(log)) {
+        return directory;
+      }
+    }
+    return null;
   }
 
   /** Returns the checkpointed offsets of a partition whose log has not been opened yet. */

@@ -127,7 +127,7 @@ final class ReplicaMaintenance {
         // it.
       }
       try {
-        if (mayHaveChanged(directory)) {
+        if (!directories.isStarting() && mayHaveChanged(directory)) {
           checkMissingLogs(directory);
         }
       } catch (LogFailedException failure) {

@@ -132,6 +132,9 @@ final class DirtySegments {
 
   /** Returns the segments of one log. */
   synchronized List<SegmentFile> of(Path log) {
+    if (begun.isEmpty() && waiting.isEmpty()) {
+      return List.of(); // A starting node calls this for each log.
+    }
     return Stream.concat(begun.stream().map(Sync::segment), waiting.keySet().stream())
         .filter(segment -> segment.log().equals(log))
         .toList();

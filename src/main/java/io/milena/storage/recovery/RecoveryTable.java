@@ -161,6 +161,15 @@ public final class RecoveryTable {
         : null;
   }
 
+  /** Returns whether a manifest is {@link ManifestStatus#VALID}, which no segment can change. */
+  public static boolean isValid(
+      ManifestFile.@Nullable Content stored, Uuid topicId, int partition, OpenState state) {
+    return stored != null
+        && stored.manifest().isOf(topicId, partition)
+        && stored.number() >= state.manifestNumber()
+        && (!stored.hasInvalidEnd() || state.mayHaveLostUnflushed());
+  }
+
   /**
    * Classifies a manifest.
    *
@@ -173,15 +182,12 @@ public final class RecoveryTable {
       int partition,
       boolean isUsed,
       OpenState state) {
+    if (isValid(stored, topicId, partition, state)) {
+      return ManifestStatus.VALID;
+    }
     if (stored != null) {
       if (!stored.manifest().isOf(topicId, partition)) {
         return ManifestStatus.FOREIGN;
-      }
-      boolean isCurrent =
-          stored.number() >= state.manifestNumber()
-              && (!stored.hasInvalidEnd() || state.mayHaveLostUnflushed());
-      if (isCurrent) {
-        return ManifestStatus.VALID;
       }
       return isUsed ? ManifestStatus.LOST : ManifestStatus.NEW;
     }

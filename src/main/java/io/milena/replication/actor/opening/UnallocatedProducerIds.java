@@ -28,10 +28,11 @@ final class UnallocatedProducerIds {
   }
 
   void collectFrom(PartitionLog log) {
-    log.activeProducers().stream()
-        .map(ActiveProducer::producerId)
-        .filter(id -> id >= nextProducerId)
-        .forEach(found::add);
+    for (ActiveProducer producer : log.activeProducers()) {
+      if (producer.producerId() >= nextProducerId) {
+        found.add(producer.producerId());
+      }
+    }
   }
 
   Set<Long> all() {

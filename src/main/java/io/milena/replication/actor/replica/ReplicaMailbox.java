@@ -28,7 +28,8 @@ final class ReplicaMailbox {
 
   /** Returns false if the command expects a reply, and {@link #PARKED_MAX} others are parked. */
   boolean tell(ReplicaCommand command) {
-    if (isAttached) {
+    // The actor attaches itself when its log has opened, and would then spin on the sender's lock.
+    if (isAttached || (actor != null && command instanceof ReplicaCommand.Recovery)) {
       requireNonNull(actor).tell(command);
       return true;
     }
@@ -50,11 +51,15 @@ final class ReplicaMailbox {
 
   /** Lets the commands of recovery reach the actor. */
   synchronized void onActorStarted(ActorRef<ReplicaCommand> ref) {
-    actor = ref;
     if (parked != null) {
-      parked.stream().filter(ReplicaCommand.Recovery.class::isInstance).forEach(ref::tell);
+      for (ReplicaCommand command : parked) {
+        if (command instanceof ReplicaCommand.Recovery) {
+          ref.tell(command);
+        }
+      }
       parked.removeIf(ReplicaCommand.Recovery.class::isInstance);
     }
+    actor = ref; // Only now may later commands bypass the lock.
   }
 
   /** Attaches the actor, and delivers the queued commands to it first. */
