@@ -226,10 +226,12 @@ final class LogLoader implements LogScan.Listener {
 
   /**
    * Makes the next flush write every batch that is not known to be flushed. A sync of the previous
-   * owner may have failed, and a failing disk is no place for a note about that.
+   * owner may have failed, and a failing disk is no place for a note about that. The replay of the
+   * journal has already made the batches below its flushed offset durable.
    */
   private void markUnflushedAsDirty(LogState log) throws IOException {
-    long from = Math.max(state.recoveryPoint(), segments.firstKey());
+    long durable = Math.max(state.recoveryPoint(), state.replayed().flushedOffset());
+    long from = Math.max(durable, segments.firstKey());
     if (from < log.logEndOffset) {
       int position = log.positionBefore(from);
       for (Segment segment : log.segmentsFrom(from)) {
