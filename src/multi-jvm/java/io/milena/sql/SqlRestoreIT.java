@@ -88,7 +88,8 @@ class SqlRestoreIT {
       Path obstacle;
       try (Admin admin = original.admin()) {
         String clusterId = admin.describeCluster().clusterId().get();
-        obstacle = Files.createFile(directory.resolve("bucket/sql", clusterId, "backups"));
+        obstacle =
+            Files.createFile(directory.resolve("bucket/sql/service-default", clusterId, "backups"));
       }
       order(original, 1, 2);
       original.client().execute(QUERIES);
