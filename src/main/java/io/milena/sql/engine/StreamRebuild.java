@@ -57,18 +57,15 @@ record StreamRebuild(
   StoredQuery successor() {
     StreamTiming timing = QueryRun.timing(query);
     List<String> earlier = QueryRun.timing(predecessor).waits();
-    if (!predecessor.sink().topic().equals(query.sink().topic())
-        || !topicIds(predecessor, QueryRun.translate(predecessor))
-            .equals(topicIds(query, translation))) {
-      throw rejection(
-          predecessor,
-          "the new one does not read the same streams and write the same topic",
-          position);
+    if (!predecessor.sink().topic().equals(query.sink().topic())) {
+      throw rejection(predecessor, "the new one writes another topic", position);
+    } else if (!topicIds(predecessor, QueryRun.translate(predecessor))
+        .equals(topicIds(query, translation))) {
+      throw rejection(predecessor, "the new one does not read the same streams", position);
     } else if (!earlier.equals(timing.waits())) {
       throw rejection(
           predecessor,
-          "it holds rows back for %s, and the new one for %s"
-              .formatted(describe(earlier), describe(timing.waits())),
+          "it %s, and the new one %s".formatted(describe(earlier), describe(timing.waits())),
           position);
     } else if (!StreamTiming.outerMatching(QueryRun.select(predecessor))
         .equals(StreamTiming.outerMatching(QueryRun.select(query)))) {
@@ -101,7 +98,9 @@ record StreamRebuild(
   }
 
   private static String describe(List<String> waits) {
-    return waits.isEmpty() ? "nothing" : String.join(" and ", waits);
+    return waits.isEmpty()
+        ? "writes its rows at once"
+        : "holds rows back for " + String.join(" and ", waits);
   }
 
   /** Checks the history of a source, and sets the explicit offsets at which a stream begins. */

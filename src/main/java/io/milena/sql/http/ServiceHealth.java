@@ -118,9 +118,10 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                         Finding.count(query.errors(), "failed expression"),
                         Instant.ofEpochMilli(query.lastLossMs())),
                 "The topics whose names contain `-sql-dead-letters` have the records, with the"
-                    + " reasons in their headers. Correct them and produce them again. If a column"
-                    + " of the source has a new type, run the query's statement again with `CREATE"
-                    + " OR REPLACE`."));
+                    + " reasons in their headers. Correct them, and produce them again unless"
+                    + " another reader has processed them, which would count them twice. If a"
+                    + " column of the source has a new type, run the query's statement again with"
+                    + " `CREATE OR REPLACE`."));
       }
     }
     return findings;

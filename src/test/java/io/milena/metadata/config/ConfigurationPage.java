@@ -167,7 +167,7 @@ public final class ConfigurationPage {
             : NodeConfigDefinitions.isDynamic("listener.name.any." + key.name)
                 ? "per listener"
                 : "";
-    return row(key, update, text(key.documentation));
+    return row(key, update, description(key.documentation));
   }
 
   private static Optional<List<String>> topicRow(ConfigKey key) {
@@ -196,7 +196,7 @@ public final class ConfigurationPage {
         key,
         status(GroupConfigDefinitions.nodeSynonym(key.name))
             .or(() -> status("group." + type + ".session.timeout.ms"))
-            .orElse(text(key.documentation)));
+            .orElse(description(key.documentation)));
   }
 
   /** Describes why a setting is not honored; empty if its node setting is. */
@@ -236,5 +236,10 @@ public final class ConfigurationPage {
     return namesByReason.entrySet().stream()
         .map(group -> List.of(text(group.getKey()), String.join(", ", group.getValue())))
         .toList();
+  }
+
+  /** Kafka marks code with HTML. */
+  private static String description(String documentation) {
+    return text(documentation.replaceAll("</?code>", "`"));
   }
 }
