@@ -73,6 +73,7 @@ public final class ConsumeCommand implements Callable<Integer> {
   private static final String FIELD_SEPARATOR = "\\t";
 
   private static final int OUTPUT_BUFFER_SIZE_BYTES = 64 * 1024;
+  private static final int POLL_RECORDS_MAX = 10_000;
 
   /** How long an interrupted command may take to commit and leave its group. */
   private static final long INTERRUPT_WAIT_MS = 5_000;
@@ -341,6 +342,10 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
     if (group != null) {
       settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
+    } else {
+      // A member keeps the default, because it must poll again in time despite a slow pipe.
+      settings.put(
+          ConsumerConfig.MAX_POLL_RECORDS_CONFIG, Long.toString(Math.min(count, POLL_RECORDS_MAX)));
     }
     return settings;
   }
@@ -405,7 +410,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     if (csv.isChosen()) {
       return csv.format(decoding, output::warning);
     }
-    return (record, out) -> format.write(decoding.apply(record), out);
+    return new DecodingFormat(decoding, format);
   }
 
   private RecordFormat format() {

@@ -263,9 +263,7 @@ final class ConsumeLoop {
       for (TopicPartition partition : records.partitions()) {
         List<ConsumerRecord<byte[], byte[]>> all = records.records(partition);
         int wanted = (int) Math.min(all.size(), countMax - count);
-        for (int i = 0; i < wanted; i++) {
-          format.write(all.get(i), out);
-        }
+        format.writeAll(all.subList(0, wanted), out);
         if (wanted > 0) {
           ConsumerRecord<byte[], byte[]> last = all.get(wanted - 1);
           printed.put(partition, new OffsetAndMetadata(last.offset() + 1, last.leaderEpoch(), ""));

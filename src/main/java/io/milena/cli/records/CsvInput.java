@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -185,8 +186,9 @@ final class CsvInput implements RecordInput {
   }
 
   @Override
-  public String text() {
-    return Csv.row(row, delimiter, "").stripTrailing();
+  public Supplier<String> text() {
+    var cells = row;
+    return () -> Csv.row(cells, delimiter, "").stripTrailing();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.milena.cli.records;
 import io.milena.common.notation.InputException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +39,8 @@ final class FileInput implements RecordInput {
   }
 
   @Override
-  public String text() {
-    return "";
+  public Supplier<String> text() {
+    return () -> "";
   }
 
   @Override

@@ -4,6 +4,8 @@ import io.milena.cli.CliException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,12 @@ final class InputLines {
   private final InputStream in;
   private final byte[] buffer = new byte[BUFFER_BYTES];
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+
+  /**
+   * The buffer with one character per byte, because a string is searched with SIMD instructions.
+   */
+  private String characters = "";
+
   private int next;
   private int end;
 
@@ -48,11 +56,15 @@ final class InputLines {
           end = 0;
           return line.size() == 0 ? null : line.toByteArray();
         }
+        characters = new String(buffer, 0, end, StandardCharsets.ISO_8859_1);
       }
       int from = next;
-      while (next < end && buffer[next] != '\n') {
-        next++;
+      int terminator = characters.indexOf('\n', from);
+      if (terminator >= 0 && line.size() == 0) {
+        next = terminator + 1;
+        return withoutReturn(Arrays.copyOfRange(buffer, from, terminator));
       }
+      next = terminator < 0 ? end : terminator;
       line.write(buffer, from, next - from);
       if (line.size() > LINE_MAX_BYTES) {
         throw CliException.usage(TOO_LONG);
@@ -66,8 +78,6 @@ final class InputLines {
 
   private static byte[] withoutReturn(byte[] bytes) {
     int length = bytes.length;
-    return length > 0 && bytes[length - 1] == '\r'
-        ? java.util.Arrays.copyOf(bytes, length - 1)
-        : bytes;
+    return length > 0 && bytes[length - 1] == '\r' ? Arrays.copyOf(bytes, length - 1) : bytes;
   }
 }

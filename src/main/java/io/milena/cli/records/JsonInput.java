@@ -5,6 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -161,8 +162,9 @@ final class JsonInput implements RecordInput {
   }
 
   @Override
-  public String text() {
-    return value.toString(StandardCharsets.UTF_8).strip().replaceAll("\\s++", " ");
+  public Supplier<String> text() {
+    byte[] bytes = value.toByteArray();
+    return () -> new String(bytes, StandardCharsets.UTF_8).strip().replaceAll("\\s++", " ");
   }
 
   @Override

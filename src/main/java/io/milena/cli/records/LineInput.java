@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -62,8 +63,9 @@ final class LineInput implements RecordInput {
   }
 
   @Override
-  public String text() {
-    return new String(current, StandardCharsets.UTF_8);
+  public Supplier<String> text() {
+    byte[] bytes = current;
+    return () -> new String(bytes, StandardCharsets.UTF_8);
   }
 
   @Override

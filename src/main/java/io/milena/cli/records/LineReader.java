@@ -31,6 +31,11 @@ record LineReader(
    * @throws CliException if a separator is missing
    */
   ProducerRecord<byte[], byte[]> read(byte[] line) {
+    byte[] itsKey =
+        key == null || key.equals(nullMarker) ? null : key.getBytes(StandardCharsets.UTF_8);
+    if (!hasHeaders && keySeparator == null && nullMarker == null) {
+      return new ProducerRecord<>(topic, partition, itsKey, line);
+    }
     RecordHeaders headers = new RecordHeaders();
     String rest = new String(line, StandardCharsets.ISO_8859_1); // one character per byte
     if (hasHeaders) {
@@ -41,8 +46,6 @@ record LineReader(
       addHeaders(headers, rest.substring(0, tab));
       rest = rest.substring(tab + 1);
     }
-    byte[] itsKey =
-        key == null || key.equals(nullMarker) ? null : key.getBytes(StandardCharsets.UTF_8);
     if (keySeparator != null) {
       String separator = asBytes(keySeparator);
       int at = rest.indexOf(separator);

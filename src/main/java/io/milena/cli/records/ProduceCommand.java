@@ -6,13 +6,14 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Progress;
+import io.milena.cli.records.InputEntries.Entry;
+import io.milena.cli.records.InputEntries.Invalid;
+import io.milena.cli.records.InputEntries.Valid;
 import io.milena.cli.schemas.SchemaOptions;
 import io.milena.common.files.TextFile;
 import io.milena.common.notation.Excerpts;
 import io.milena.common.notation.FieldFilterParser;
-import io.milena.common.notation.InputException;
 import io.milena.common.notation.Utf8;
-import io.milena.schema.payload.InvalidPayloadException;
 import java.io.File;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
@@ -274,9 +275,12 @@ public final class ProduceCommand implements Callable<Integer> {
 
   /** Returns the size of all files, or 0 if one of them is a pipe. */
   private long totalBytes() {
-    List<File> all =
-        files.stream().map(file -> new File(file.equals("-") ? "/dev/stdin" : file)).toList();
+    List<File> all = files.stream().map(ProduceCommand::fileOf).toList();
     return all.stream().allMatch(File::isFile) ? all.stream().mapToLong(File::length).sum() : 0;
+  }
+
+  private static File fileOf(String argument) {
+    return new File(argument.equals("-") ? "/dev/stdin" : argument);
   }
 
   /** Returns whether a blank line could only be an error. */
@@ -331,45 +335,52 @@ public final class ProduceCommand implements Callable<Integer> {
   private void send(
       TopicProducer producer,
       SchemaOptions.Encoder encoder,
-      RecordInput entries,
+      RecordInput file,
       int fileIndex,
-      TransferProgress progress)
-      throws IOException {
-    String file = files.get(fileIndex).equals("-") ? "standard input" : files.get(fileIndex);
-    long firstLine = fileIndex == 0 ? startLine : 1;
-    long sent = 0;
-    long lastSentLine = 0;
-    while (true) {
-      ProducerRecord<byte[], byte[]> record;
-      boolean isFound = false;
-      try {
-        isFound = entries.advance();
-        if (!isFound) {
-          return;
+      TransferProgress progress) {
+    InputEntries entries = new InputEntries(file, fileIndex == 0 ? startLine : 1);
+    String name = files.get(fileIndex);
+    FileSender sender =
+        new FileSender(name.equals("-") ? "standard input" : name, producer, progress);
+    // The record of a pipe must not wait for later ones.
+    if ((encoder.encodesKeys() || encoder.encodesValues()) && fileOf(name).isFile()) {
+      ParallelMap.forEach(entries, Entry::sizeBytes, entry -> entry.encoded(encoder), sender::send);
+    } else {
+      entries.forEachRemaining(entry -> sender.send(entry.encoded(encoder)));
+    }
+  }
+
+  /** Sends the entries of one file, up to the first that is invalid. */
+  private final class FileSender {
+    private final String file;
+    private final TopicProducer producer;
+    private final TransferProgress progress;
+    private long sent;
+    private long lastSentLine;
+
+    FileSender(String file, TopicProducer producer, TransferProgress progress) {
+      this.file = file;
+      this.producer = producer;
+      this.progress = progress;
+    }
+
+    void send(Entry entry) {
+      switch (entry) {
+        case Invalid invalid -> throw stopAt(invalid);
+        case Valid(long line, var text, var record) -> {
+          try {
+            checkPartition(producer.client(), record.partition());
+          } catch (CliException missing) {
+            throw stopAt(new Invalid(line, text.get(), missing));
+          }
+          send(record, line);
         }
-        ProducerRecord<byte[], byte[]> read = entries.line() < firstLine ? null : entries.record();
-        if (read == null) {
-          continue;
-        }
-        checkPartition(producer.client(), read.partition());
-        record = encoder.apply(read);
-      } catch (CliException
-          | InputException
-          | InvalidPayloadException
-          | IllegalArgumentException
-          | CharacterCodingException e) {
-        producer.flush();
-        checkRejection();
-        // Lines cannot identify the elements of an array that is on one line.
-        String resumption =
-            sent == 0 || lastSentLine == entries.line()
-                ? ""
-                : " After correcting it, continue with --start-line " + entries.line();
-        throw invalid(file, entries, isFound, e, sent, resumption);
       }
+    }
+
+    private void send(ProducerRecord<byte[], byte[]> record, long line) {
       fixedHeaders.forEach(
           (name, value) -> record.headers().add(name, value.getBytes(StandardCharsets.UTF_8)));
-      long line = entries.line();
       producer.send(
           record,
           (_, failure) -> {
@@ -383,21 +394,30 @@ public final class ProduceCommand implements Callable<Integer> {
       lastSentLine = line;
       checkRejection();
     }
+
+    private CliException stopAt(Invalid entry) {
+      producer.flush();
+      checkRejection();
+      if (entry.cause() instanceof IOException unreadable
+          && !(unreadable instanceof CharacterCodingException)) {
+        return failed(unreadable);
+      }
+      // Lines cannot identify the elements of an array that is on one line.
+      String resumption =
+          sent == 0 || lastSentLine == entry.line()
+              ? ""
+              : " After correcting it, continue with --start-line " + entry.line();
+      return invalid(file, entry, sent, resumption);
+    }
   }
 
   /**
    * Describes an entry that is no record.
    *
-   * @param isFound whether the entry could be read, and has a text
    * @param sent the number of records of this file that are in the topic
    */
-  private CliException invalid(
-      String file,
-      RecordInput entries,
-      boolean isFound,
-      Exception cause,
-      long sent,
-      String resumption) {
+  private CliException invalid(String file, Invalid entry, long sent, String resumption) {
+    Exception cause = entry.cause();
     // A decoder reads ahead, so the invalid bytes may be on a later line.
     boolean isNotText = cause instanceof CharacterCodingException;
     String problem = isNotText ? NOT_TEXT : String.valueOf(cause.getMessage());
@@ -406,11 +426,11 @@ public final class ProduceCommand implements Callable<Integer> {
     }
     StringBuilder message = new StringBuilder(file);
     if (input != InputForm.FILE) {
-      message.append(", line ").append(entries.line()).append(isNotText ? " or later" : "");
+      message.append(", line ").append(entry.line()).append(isNotText ? " or later" : "");
     }
     message.append(": ").append(Utf8.printable(problem));
-    if (isFound && !entries.text().isEmpty()) {
-      message.append("\n  ").append(Utf8.printable(Excerpts.of(entries.text())));
+    if (!entry.text().isEmpty()) {
+      message.append("\n  ").append(Utf8.printable(Excerpts.of(entry.text())));
     }
     if (sent > 0) {
       message

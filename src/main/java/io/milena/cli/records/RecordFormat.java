@@ -18,6 +18,14 @@ interface RecordFormat {
   /** Writes the record and its trailing separator. */
   void write(ConsumerRecord<byte[], byte[]> record, OutputStream out) throws IOException;
 
+  /** Writes records in order. */
+  default void writeAll(List<ConsumerRecord<byte[], byte[]>> records, OutputStream out)
+      throws IOException {
+    for (ConsumerRecord<byte[], byte[]> record : records) {
+      write(record, out);
+    }
+  }
+
   /** Writes what the format has held back, and flushes the stream. */
   default void flush(OutputStream out) throws IOException {
     out.flush();
@@ -60,13 +68,15 @@ interface RecordFormat {
       } else if (letter == '%') {
         literal.append('%');
       } else {
-        parts.add(literal(literal.toString()));
-        literal.setLength(0);
+        if (!literal.isEmpty()) {
+          parts.add(literal(literal.toString()));
+          literal.setLength(0);
+        }
         parts.add(field(letter, none));
       }
     }
     parts.add(literal(literal.toString()));
-    List<RecordFormat> all = List.copyOf(parts);
+    RecordFormat[] all = parts.toArray(RecordFormat[]::new);
     return (record, out) -> {
       for (RecordFormat part : all) {
         part.write(record, out);

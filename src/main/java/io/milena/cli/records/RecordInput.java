@@ -2,6 +2,7 @@ package io.milena.cli.records;
 
 import io.milena.common.notation.InputException;
 import java.io.IOException;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -19,8 +20,8 @@ interface RecordInput {
   /** Returns the line on which the entry begins, counted from 1, also if it could not be read. */
   long line();
 
-  /** Returns the entry as it is written, for an error message. */
-  String text();
+  /** Returns the entry as it is written, for an error message. It outlasts {@link #advance}. */
+  Supplier<String> text();
 
   /**
    * Returns the entry's record, or null if it has none and is to be skipped.

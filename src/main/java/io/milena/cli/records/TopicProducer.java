@@ -27,6 +27,9 @@ final class TopicProducer implements AutoCloseable {
   /** The size of a request, which has one batch of each partition. Only five are in flight. */
   private static final int REQUEST_BYTES = 512 * 1024;
 
+  /** Lets a batch fill even if its records are encoded first. */
+  private static final int LONG_INPUT_LINGER_MS = 50;
+
   private static final int DEFAULT_BATCH_BYTES = 16 * 1024;
 
   private final Connection connection;
@@ -68,6 +71,7 @@ final class TopicProducer implements AutoCloseable {
         Map<String, String> larger = new HashMap<>(settings);
         larger.put(ProducerConfig.BATCH_SIZE_CONFIG, Integer.toString(batchBytes));
         larger.put(ProducerConfig.SEND_BUFFER_CONFIG, "-1"); // The kernel adapts the size.
+        larger.put(ProducerConfig.LINGER_MS_CONFIG, Integer.toString(LONG_INPUT_LINGER_MS));
         KafkaProducer<byte[], byte[]> previous = client;
         previous.flush();
         client = connection.producer(larger);

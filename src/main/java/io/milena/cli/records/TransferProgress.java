@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -65,6 +66,13 @@ final class TransferProgress implements AutoCloseable {
           throws IOException {
         format.write(record, out);
         add();
+      }
+
+      @Override
+      public void writeAll(List<ConsumerRecord<byte[], byte[]>> all, OutputStream out)
+          throws IOException {
+        format.writeAll(all, out);
+        all.forEach(_ -> add());
       }
 
       @Override

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts keys and values to text with the selected deserializers. Data that cannot be decoded is
- * left unchanged. Each schema is fetched from the registry once.
+ * left unchanged. Each schema is fetched from the registry once. This class is thread-safe.
  */
 public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte[]>> {
 
@@ -45,6 +45,7 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
   private final Consumer<String> warnings;
   private final Part keys;
   private final Part values;
+  private volatile boolean hasFoundSchema;
 
   /**
    * Creates a decoding that detects the formats automatically.
@@ -67,6 +68,11 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
     this.registry = connection.registry();
     this.topic = topic;
     this.warnings = warnings;
+  }
+
+  /** Returns whether any record so far has had a schema, which makes decoding expensive. */
+  public boolean hasFoundSchema() {
+    return hasFoundSchema;
   }
 
   @Override
@@ -157,13 +163,13 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
       return decoded;
     }
 
-    private void warnOnce(String kind, String message) {
+    private synchronized void warnOnce(String kind, String message) {
       if (warned.add(kind)) {
         warnings.accept((isKey ? "a key " : "a value ") + message);
       }
     }
 
-    private Optional<DataDecoder.Schema> find(Envelope envelope) {
+    private synchronized Optional<DataDecoder.Schema> find(Envelope envelope) {
       return envelope.isPlausible() && !missed.contains(envelope.schema())
           ? Optional.of(DataDecoder.Schema.of(schemas.get(envelope, this::fetch)))
           : Optional.empty();
@@ -174,7 +180,9 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
         throw new InvalidPayloadException(MISSES_MAX + " other schemas were not found");
       }
       try {
-        return registry.of(topic, envelope).with(Codec::readable);
+        LoadedSchema found = registry.of(topic, envelope).with(Codec::readable);
+        hasFoundSchema = true;
+        return found;
       } catch (InvalidPayloadException | RegistryException | CliException failure) {
         missed.add(envelope.schema());
         throw new InvalidPayloadException(String.valueOf(failure.getMessage()));

@@ -41,18 +41,35 @@ public record CanonicalSchema(JsonNode root, ObjectNode definitions) {
     return new SchemaTranslator(resources).translate();
   }
 
-  /** Returns a copy in which equal numbers, such as 1 and 1.0, are equal nodes. */
+  /** Returns the value or a copy, in which equal numbers, such as 1 and 1.0, are equal nodes. */
   static JsonNode value(JsonNode value) {
+    return isCanonical(value) ? value : canonicalCopy(value);
+  }
+
+  private static boolean isCanonical(JsonNode value) {
+    for (JsonNode each : value) {
+      if (!isCanonical(each)) {
+        return false;
+      }
+    }
+    return !value.isNumber() || value.isInt() || (value.isBigDecimal() && !isInt(value));
+  }
+
+  private static boolean isInt(JsonNode number) {
+    return number.canConvertToInt() && number.canConvertToExactIntegral();
+  }
+
+  private static JsonNode canonicalCopy(JsonNode value) {
     if (value.isObject()) {
       ObjectNode copy = JsonNodeFactory.instance.objectNode();
       for (Map.Entry<String, JsonNode> each : value.properties()) {
-        copy.set(each.getKey(), value(each.getValue()));
+        copy.set(each.getKey(), canonicalCopy(each.getValue()));
       }
       return copy;
     }
     if (value.isArray()) {
       ArrayNode copy = JsonNodeFactory.instance.arrayNode(value.size());
-      value.forEach(each -> copy.add(value(each)));
+      value.forEach(each -> copy.add(canonicalCopy(each)));
       return copy;
     }
     if (!value.isNumber() || value.isInt()) {
@@ -60,9 +77,7 @@ public record CanonicalSchema(JsonNode root, ObjectNode definitions) {
     }
     // The library converts a long to a double for multipleOf, but computes exactly with decimals.
     BigDecimal number = value.decimalValue();
-    return value.canConvertToInt() && value.canConvertToExactIntegral()
-        ? IntNode.valueOf(number.intValue())
-        : DecimalNode.valueOf(number);
+    return isInt(value) ? IntNode.valueOf(number.intValue()) : DecimalNode.valueOf(number);
   }
 
   /**

@@ -109,13 +109,14 @@ record ProtobufCodec(
 
   /** Returns the message indexes that {@link #at} reads. */
   byte[] indexes() {
+    if (type.getContainingType() == null && type.getIndex() == 0) {
+      return new byte[] {0};
+    }
     List<Integer> path = new ArrayList<>();
     for (Descriptor each = type; each != null; each = each.getContainingType()) {
       path.addFirst(each.getIndex());
     }
-    if (!path.equals(List.of(0))) {
-      path.addFirst(path.size());
-    }
+    path.addFirst(path.size());
     byte[] bytes =
         new byte[path.stream().mapToInt(CodedOutputStream::computeSInt32SizeNoTag).sum()];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);

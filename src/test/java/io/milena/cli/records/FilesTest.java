@@ -218,6 +218,24 @@ class FilesTest {
         .containsExactly("{\"id\":1", "{\"id\":2", "{\"id\":3");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"{\"id\":\"x\"}", "{\"id\":]"})
+  void recordsThatAreConvertedInParallelStayInOrderAndEndAtTheFirstBadOne(String badLine)
+      throws IOException {
+    String schema = file(".avsc", ORDER.getBytes(UTF_8));
+    String order = "{\"id\":%d,\"zip\":\"a\",\"total\":1.00,\"day\":null,\"paid\":true}";
+    List<String> good = IntStream.range(0, 25_000).mapToObj(order::formatted).toList();
+    String lines = String.join("\n", good) + "\n" + badLine + "\n";
+    String bad = file(".json", (lines + lines).getBytes(UTF_8));
+
+    assertThat(run("produce", topic, "-idocuments", "--schema", schema, bad))
+        .isEqualTo(ExitCode.USAGE);
+
+    assertThat(err.toString())
+        .contains(bad + ", line 25001: ", "The 25000 records before it were sent, and none after");
+    assertThat(consume().lines().toList()).isEqualTo(good);
+  }
+
   @Test
   void malformedTablesAreRejectedAtTheirLine() throws IOException {
     Map<String, String> errors =
