@@ -37,7 +37,7 @@ public final class SqlFeature implements Feature {
 
       @Override
       public List<ReaderSource> readers() {
-        return List.of(new QueryReaders(node.replicas()));
+        return List.of(new QueryReaders(node.replicas(), node.identity().staticConfig()));
       }
 
       @Override

@@ -226,12 +226,10 @@ final class LogLoader implements LogScan.Listener {
 
   /**
    * Makes the next flush write every batch that is not known to be flushed. A sync of the previous
-   * owner may have failed, and a failing disk is no place for a note about that. The replay of the
-   * journal has already made the batches below its flushed offset durable.
+   * owner may have failed, and a failing disk is no place for a note about that.
    */
   private void markUnflushedAsDirty(LogState log) throws IOException {
-    long durable = Math.max(state.recoveryPoint(), state.replayed().flushedOffset());
-    long from = Math.max(durable, segments.firstKey());
+    long from = Math.max(state.recoveryPoint(), segments.firstKey());
     if (from < log.logEndOffset) {
       int position = log.positionBefore(from);
       for (Segment segment : log.segmentsFrom(from)) {

@@ -201,13 +201,8 @@ public final class SchemaValidator {
 
   /** Enforces limits, which the library lacks, in the calls that it makes during a validation. */
   private static final class Bounded extends ExecutionContext {
-
-    /** Reading the clock takes longer than most keywords. */
-    private static final int CHECKS_PER_READING = 16;
-
     private final BooleanSupplier isLate;
     private int notes;
-    private long checks;
 
     private final Annotations annotations =
         new Annotations() {
@@ -244,7 +239,7 @@ public final class SchemaValidator {
     }
 
     private void checkLimits() {
-      if (notes > NOTES_MAX || (checks++ % CHECKS_PER_READING == 0 && isLate.getAsBoolean())) {
+      if (notes > NOTES_MAX || isLate.getAsBoolean()) {
         throw new UndecidedException("the validation exceeds its work limit");
       }
     }

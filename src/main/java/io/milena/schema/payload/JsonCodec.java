@@ -25,6 +25,9 @@ record JsonCodec(
   /** The validation timeout. Nested alternatives take exponential time. */
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
+  /** Reading the clock takes longer than most keywords. */
+  private static final int POLLS_PER_READING = 16;
+
   /** The strings that Avro and Protobuf use for numbers that JSON cannot represent. */
   static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
@@ -70,8 +73,12 @@ record JsonCodec(
   private void check(String json) {
     JsonNode value = JsonPayload.tree(json);
     long begin = clock.monotonicNanos();
+    long[] polls = {0};
     Optional<String> fault =
-        validator.fault(value, () -> clock.monotonicNanos() - begin > NANOS_MAX);
+        validator.fault(
+            value,
+            () ->
+                polls[0]++ % POLLS_PER_READING == 0 && clock.monotonicNanos() - begin > NANOS_MAX);
     if (fault.isPresent()) {
       throw new InvalidPayloadException(fault.get());
     }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.milena.broker.monitor.Reader;
 import io.milena.broker.retention.ReaderSource;
+import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.Replica;
@@ -24,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -35,7 +35,8 @@ import org.apache.kafka.common.utils.Utils;
  * persistent query has yet to read. A query counts until it is terminated, also while it is paused
  * or its server is stopped. The leader of a service's topic reads the queries from its log.
  */
-public record QueryReaders(ReplicaDirectory replicas) implements ReaderSource {
+public record QueryReaders(ReplicaDirectory replicas, Map<String, String> staticConfig)
+    implements ReaderSource {
 
   /** The end of the name of a dead-letter topic. */
   public static final String DEAD_LETTERS_SUFFIX = "-sql-dead-letters";
@@ -98,15 +99,17 @@ public record QueryReaders(ReplicaDirectory replicas) implements ReaderSource {
    * compacted topic keeps a record until its key is updated or deleted, and a copy that never
    * expired would outlast that deletion.
    */
-  private static boolean holdsOnlyCopies(String topic, MetadataImage image) {
+  private boolean holdsOnlyCopies(String topic, MetadataImage image) {
     if (!topic.endsWith(DEAD_LETTERS_SUFFIX)) {
       return false;
     }
     String source = topic.substring(0, topic.length() - DEAD_LETTERS_SUFFIX.length());
-    return !image
-        .overrides(new ConfigResource(ConfigResource.Type.TOPIC, source))
-        .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
-        .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+    String policy =
+        EffectiveConfigs.effectiveTopicValue(
+            image, staticConfig, source, TopicConfig.CLEANUP_POLICY_CONFIG);
+    return image.topic(source) == null
+        || policy == null
+        || !policy.contains(TopicConfig.CLEANUP_POLICY_COMPACT);
   }
 
   private static Map<String, Entry> read(ReplicaView view, Query query, Set<String> topics)

@@ -45,15 +45,16 @@ public final class DeadLetters {
   /** The retention of the letters that can have the values of a table's row. */
   private static final String ERASURE_MS = Long.toString(Duration.ofDays(7).toMillis());
 
-  private record Ensured(String source, boolean mustExpire, String name, long timeNanos) {}
+  private record Kind(String source, boolean mustExpire) {}
+
+  private record Ensured(String topic, long timeNanos) {}
 
   private record Position(
       String topic, int partition, long offset, long timestamp, String reason) {}
 
   private final Cluster cluster;
   private final SequencedSet<Position> copied = new LinkedHashSet<>();
-
-  private @Nullable Ensured ensured;
+  private final Map<Kind, Ensured> ensured = new HashMap<>();
 
   DeadLetters(Cluster cluster) {
     this.cluster = cluster;
@@ -105,21 +106,24 @@ public final class DeadLetters {
 
   /** Returns the topic for a letter, and creates it if necessary. */
   private String ensure(String source, boolean mustExpire) {
-    if (ensured == null
-        || !ensured.source().equals(source)
-        || ensured.mustExpire() != mustExpire
-        || System.nanoTime() - ensured.timeNanos() > ENSURE_INTERVAL.toNanos()) {
-      // The nodes let all letters of a compacted topic expire; see QueryReaders.
-      String name = topicFor(source, mustExpire && !isCompacted(source) ? EXPIRING_SUFFIX : SUFFIX);
-      Map<String, String> config = new HashMap<>();
-      config.put(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, Integer.toString(Cluster.BATCH_SIZE_MAX));
-      if (mustExpire) {
-        config.put(TopicConfig.RETENTION_MS_CONFIG, ERASURE_MS);
-      }
-      var _ = cluster.ensure(new NewTopic(name, Optional.of(1), Optional.empty()).configs(config));
-      ensured = new Ensured(source, mustExpire, name, System.nanoTime());
+    Kind kind = new Kind(source, mustExpire);
+    Ensured known = ensured.get(kind);
+    if (known != null && System.nanoTime() - known.timeNanos() < ENSURE_INTERVAL.toNanos()) {
+      return known.topic();
     }
-    return ensured.name();
+    // The nodes let all letters of a compacted topic expire; see QueryReaders.
+    String name = topicFor(source, mustExpire && !isCompacted(source) ? EXPIRING_SUFFIX : SUFFIX);
+    Map<String, String> config = new HashMap<>();
+    config.put(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE);
+    config.put(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, Integer.toString(Cluster.BATCH_SIZE_MAX));
+    if (mustExpire) {
+      config.put(TopicConfig.RETENTION_MS_CONFIG, ERASURE_MS);
+    }
+    var _ = cluster.ensure(new NewTopic(name, Optional.of(1), Optional.empty()).configs(config));
+    long nowNanos = System.nanoTime();
+    ensured.values().removeIf(each -> nowNanos - each.timeNanos() > ENSURE_INTERVAL.toNanos());
+    ensured.put(kind, new Ensured(name, nowNanos));
+    return name;
   }
 
   private boolean isCompacted(String topic) {
