@@ -141,7 +141,7 @@ public final class TopicCatalog implements Catalog {
     Map<String, String> config = cluster.config(topic);
     if (!config.containsKey(TopicConfig.CLEANUP_POLICY_CONFIG)) {
       throw new StatementException(
-          "You are denied the cleanup.policy of topic '%s', which determines whether it is a stream or a table. Declare it with CREATE STREAM or CREATE TABLE, or ask for DescribeConfigs on it."
+          "You are denied the cleanup.policy of topic '%s', which determines whether it is a stream or a table. Declare it with CREATE STREAM or CREATE TABLE, or request DescribeConfigs on it."
               .formatted(name));
     }
     boolean isCompacted = Cluster.isCompacted(config);
