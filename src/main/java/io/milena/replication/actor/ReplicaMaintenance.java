@@ -127,7 +127,7 @@ final class ReplicaMaintenance {
         // it.
       }
       try {
-        if (!directories.isStarting() && mayHaveChanged(directory)) {
+        if (mayHaveChanged(directory)) {
           checkMissingLogs(directory);
         }
       } catch (LogFailedException failure) {
