@@ -65,8 +65,9 @@ public final class Numbers {
 
   /** Parses a number of moderate size. */
   static BigDecimal parse(String text) {
-    if (ExactJson.isBoundedNumber(text)) {
-      return new BigDecimal(text);
+    BigDecimal number = ExactJson.boundedNumber(text);
+    if (number != null) {
+      return number;
     }
     throw new InvalidPayloadException(Excerpts.of(text) + " is not a number");
   }

@@ -5,6 +5,7 @@ import io.milena.common.Clock;
 import io.milena.common.notation.Utf8;
 import io.milena.schema.data.DataType;
 import io.milena.schema.mapping.ReadableJson;
+import io.milena.schema.type.ExactJson;
 import io.milena.schema.type.JsonValidator;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +27,7 @@ record JsonCodec(
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
   /** Reading the clock takes longer than most keywords. */
-  private static final int POLLS_PER_READING = 16;
+  private static final int POLLS_PER_READING = 64;
 
   /** The strings that Avro and Protobuf use for numbers that JSON cannot represent. */
   static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
@@ -47,7 +48,7 @@ record JsonCodec(
   @Override
   public String toJson(byte[] payload) {
     String json = text(ByteBuffer.wrap(payload));
-    var _ = JsonPayload.tree(json);
+    var _ = JsonPayload.read(json, ExactJson::skipData);
     // In JSON, line breaks occur only between tokens.
     String line = json.replace('\n', ' ').replace('\r', ' ').strip();
     return isReadable ? ReadableJson.show(line, type) : line;
@@ -78,7 +79,7 @@ record JsonCodec(
         validator.fault(
             value,
             () ->
-                polls[0]++ % POLLS_PER_READING == 0 && clock.monotonicNanos() - begin > NANOS_MAX);
+                ++polls[0] % POLLS_PER_READING == 0 && clock.monotonicNanos() - begin > NANOS_MAX);
     if (fault.isPresent()) {
       throw new InvalidPayloadException(fault.get());
     }

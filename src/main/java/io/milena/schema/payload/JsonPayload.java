@@ -17,7 +17,20 @@ public final class JsonPayload {
     try {
       return ExactJson.readData(json);
     } catch (JsonProcessingException wrong) {
-      throw new InvalidPayloadException("it cannot be read as JSON: " + wrong.getOriginalMessage());
+      throw malformed(wrong);
     }
+  }
+
+  /** Like {@link #tree}, but passes the tokens to a reader. */
+  static <T> T read(String json, ExactJson.ValueReader<T> reader) {
+    try {
+      return ExactJson.readData(json, reader);
+    } catch (JsonProcessingException wrong) {
+      throw malformed(wrong);
+    }
+  }
+
+  private static InvalidPayloadException malformed(JsonProcessingException cause) {
+    return new InvalidPayloadException("it cannot be read as JSON: " + cause.getOriginalMessage());
   }
 }

@@ -1,12 +1,12 @@
 package io.milena.schema.payload;
 
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.common.notation.Excerpts;
 import io.milena.schema.data.DataType;
 import io.milena.schema.data.Numbers;
 import io.milena.schema.data.ReadableForm;
 import io.milena.schema.mapping.AvroLogicalTypes;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -29,7 +29,34 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonToAvro {
 
-  private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+  private static final int INITIAL_BYTES = 192;
+
+  /**
+   * The place of a value, whose text is built only for an error.
+   *
+   * @param step a field's name or an element's index
+   * @param length about the length of that text
+   */
+  private record Location(@Nullable Location parent, Object step, long length) {
+    static final Location ROOT = new Location(null, "$", 1);
+
+    Location field(String name) {
+      return new Location(this, name, length + name.length() + 1);
+    }
+
+    Location element(int index) {
+      return new Location(this, index, length + Integer.BYTES);
+    }
+
+    @Override
+    public String toString() {
+      return parent == null
+          ? "$"
+          : parent + (step instanceof Integer ? "[" + step + "]" : "." + step);
+    }
+  }
+
+  private final ByteArrayBuilder bytes = new ByteArrayBuilder(INITIAL_BYTES);
   private final BinaryEncoder out = EncoderFactory.get().directBinaryEncoder(bytes, null);
   private final Budget budget;
 
@@ -49,20 +76,20 @@ final class JsonToAvro {
   static byte[] convert(AvroCodec codec, JsonNode value, Budget budget) {
     Schema schema = codec.schema();
     if (schema.getType() != Schema.Type.BYTES) {
-      return new JsonToAvro(budget, codec, false).whole(schema, value, "$");
+      return new JsonToAvro(budget, codec, false).whole(schema, value, Location.ROOT);
     }
     // Confluent's serializers write top-level bytes without their length.
     DataType type = codec.logicalType(schema);
-    Object parsed = type == null ? null : logical(value, type, "$");
+    Object parsed = type == null ? null : logical(value, type, Location.ROOT);
     if (type != null && parsed != null) {
       return Utils.toArray((ByteBuffer) type.toStored(parsed));
     } else if (!isBytes(value)) {
-      throw typeMismatch(value, "$", schema.getFullName());
+      throw typeMismatch(value, Location.ROOT, schema.getFullName());
     }
     return value.asText().getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  private static @Nullable Object logical(JsonNode value, DataType type, String path) {
+  private static @Nullable Object logical(JsonNode value, DataType type, Location path) {
     try {
       return ReadableForm.parse(value, type, true);
     } catch (InvalidPayloadException invalid) {
@@ -70,7 +97,7 @@ final class JsonToAvro {
     }
   }
 
-  private byte[] whole(Schema schema, JsonNode value, String path) {
+  private byte[] whole(Schema schema, JsonNode value, Location path) {
     try {
       write(schema, value, path);
       return bytes.toByteArray();
@@ -106,7 +133,7 @@ final class JsonToAvro {
     return value.isTextual() && value.asText().chars().allMatch(each -> each <= 0xff);
   }
 
-  private void write(Schema schema, JsonNode value, String path) throws IOException {
+  private void write(Schema schema, JsonNode value, Location path) throws IOException {
     budget.spend(
         (long) Budget.VALUE + path.length() + (value.isTextual() ? value.asText().length() : 0));
     DataType type = codec.logicalType(schema);
@@ -139,7 +166,7 @@ final class JsonToAvro {
     }
   }
 
-  private <N extends Number> N floating(N nearest, JsonNode value, String path) {
+  private <N extends Number> N floating(N nearest, JsonNode value, Location path) {
     if (!isDefault && value.isNumber() && !Numbers.reproduces(nearest, value.numberValue())) {
       throw new InvalidPayloadException(
           "%s: %s would be rounded to %s".formatted(path, Excerpts.of(value.asText()), nearest));
@@ -147,7 +174,7 @@ final class JsonToAvro {
     return nearest;
   }
 
-  private void nested(Schema schema, JsonNode value, String path) throws IOException {
+  private void nested(Schema schema, JsonNode value, Location path) throws IOException {
     budget.enter();
     try {
       switch (schema.getType()) {
@@ -160,39 +187,43 @@ final class JsonToAvro {
     }
   }
 
-  private void array(Schema elements, JsonNode value, String path) throws IOException {
+  private void array(Schema elements, JsonNode value, Location path) throws IOException {
     out.setItemCount(value.size());
     for (int i = 0; i < value.size(); i++) {
-      write(elements, value.get(i), path + "[" + i + "]");
+      write(elements, value.get(i), path.element(i));
     }
     out.writeArrayEnd();
   }
 
-  private void map(Schema values, JsonNode value, String path) throws IOException {
+  private void map(Schema values, JsonNode value, Location path) throws IOException {
     out.setItemCount(value.size());
     for (Map.Entry<String, JsonNode> each : value.properties()) {
       out.writeString(each.getKey());
-      write(values, each.getValue(), path + "." + each.getKey());
+      write(values, each.getValue(), path.field(each.getKey()));
     }
     out.writeMapEnd();
   }
 
-  private void record(Schema schema, JsonNode value, String path) throws IOException {
-    budget.spend(value.size());
+  private void record(Schema schema, JsonNode value, Location path) throws IOException {
+    List<Schema.Field> fields = schema.getFields();
+    budget.spend((long) value.size() + fields.size());
+    @Nullable JsonNode[] values = new JsonNode[fields.size()];
     for (Map.Entry<String, JsonNode> each : value.properties()) {
-      if (schema.getField(each.getKey()) == null) {
+      Schema.Field field = schema.getField(each.getKey());
+      if (field == null) {
         throw new InvalidPayloadException(
             "%s: %s has no field %s".formatted(path, schema.getFullName(), each.getKey()));
       }
+      values[field.pos()] = each.getValue();
     }
-    for (Schema.Field each : schema.getFields()) {
-      JsonNode own = value.get(each.name());
+    for (Schema.Field each : fields) {
+      JsonNode own = values[each.pos()];
       JsonNode given = own != null ? own : Accessor.defaultValue(each);
       if (given == null) {
         throw new InvalidPayloadException(
             "%s.%s is missing, and has no default".formatted(path, each.name()));
       }
-      String field = path + "." + each.name();
+      Location field = path.field(each.name());
       if (own == null) {
         // A schema's defaults are always in Avro's encoding.
         out.writeFixed(
@@ -204,7 +235,7 @@ final class JsonToAvro {
   }
 
   /** Writes the branch that a wrapper names, or else the first branch that accepts the value. */
-  private void union(Schema schema, JsonNode value, String path) throws IOException {
+  private void union(Schema schema, JsonNode value, Location path) throws IOException {
     List<Schema> branches = schema.getTypes();
     Integer named =
         value.isObject() && value.size() == 1
@@ -239,7 +270,7 @@ final class JsonToAvro {
     write(branches.get(named), value.elements().next(), path);
   }
 
-  private static InvalidPayloadException typeMismatch(JsonNode value, String path, String type) {
+  private static InvalidPayloadException typeMismatch(JsonNode value, Location path, String type) {
     String found = value.isObject() ? "an object" : value.isArray() ? "an array" : value.toString();
     return new InvalidPayloadException("%s: %s expected, not %s".formatted(path, type, found));
   }

@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
 final class ProtobufCheck {
 
   /** The heap size of one of the library's message objects, in bytes. */
-  private static final int MESSAGE = 160;
+  static final int MESSAGE = 160;
 
-  private static final int FIELD = 32;
+  static final int FIELD = 32;
 
   /** The heap size of an escape sequence of six characters, in bytes. */
   private static final int ESCAPE = 12;
@@ -56,12 +56,9 @@ final class ProtobufCheck {
   /** The JSON numbers of floating-point fields. */
   private final Set<JsonNode> floats = Collections.newSetFromMap(new IdentityHashMap<>(0));
 
-  /**
-   * @param size the size of the input, in bytes
-   */
-  ProtobufCheck(TypeRegistry types, int size) {
+  ProtobufCheck(TypeRegistry types, Budget budget) {
     this.types = types;
-    this.budget = new Budget(size);
+    this.budget = budget;
   }
 
   /** Reads a message up to the stream's limit. */
@@ -81,16 +78,20 @@ final class ProtobufCheck {
         budget.spend(MESSAGE * (isGroup ? (long) in.getTotalBytesRead() - begin : 1));
       } else {
         seen.set(field.getIndex());
-        field(field, WireFormat.getTagWireType(tag), in);
+        field(field, tag, in);
       }
     }
     for (FieldDescriptor each : type.getFields()) {
       budget.spend((long) Budget.VALUE + each.getJsonName().length());
       if (each.isRequired() && !seen.get(each.getIndex())) {
-        throw new InvalidPayloadException(each.getFullName() + " is required but missing");
+        throw missing(each);
       }
     }
     budget.leave();
+  }
+
+  static InvalidPayloadException missing(FieldDescriptor required) {
+    return new InvalidPayloadException(required.getFullName() + " is required but missing");
   }
 
   private void any(CodedInputStream in) throws IOException {
@@ -120,25 +121,36 @@ final class ProtobufCheck {
     return cost;
   }
 
-  private static void skip(int tag, CodedInputStream in) throws IOException {
+  static void skip(int tag, CodedInputStream in) throws IOException {
     if (!in.skipField(tag)) {
       throw new InvalidPayloadException("an end-group tag has no matching start-group tag");
     }
   }
 
-  private void field(FieldDescriptor field, int wireType, CodedInputStream in) throws IOException {
-    if (wireType == field.getLiteType().getWireType()) {
+  private void field(FieldDescriptor field, int tag, CodedInputStream in) throws IOException {
+    if (WireFormat.getTagWireType(tag) == field.getLiteType().getWireType()) {
       value(field, in);
-    } else if (field.isPackable() && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
-      int outer = in.pushLimit(in.readRawVarint32());
+    } else {
+      int outer = enterPacked(field, tag, in);
       while (!in.isAtEnd()) {
         value(field, in);
       }
       in.popLimit(outer);
-    } else {
+    }
+  }
+
+  /**
+   * Limits the stream to the values of a field whose tag does not have the field's own wire type.
+   *
+   * @return the limit to restore
+   */
+  static int enterPacked(FieldDescriptor field, int tag, CodedInputStream in) throws IOException {
+    if (!field.isPackable()
+        || WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
       throw new InvalidPayloadException(
           "%s is not written as %s".formatted(field.getFullName(), field.getType()));
     }
+    return in.pushLimit(in.readRawVarint32());
   }
 
   private void value(FieldDescriptor field, CodedInputStream in) throws IOException {

@@ -8,8 +8,6 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.TypeRegistry;
-import com.google.protobuf.UninitializedMessageException;
-import com.google.protobuf.util.JsonFormat;
 import io.milena.schema.data.DataType;
 import io.milena.schema.mapping.ReadableJson;
 import io.milena.schema.type.InvalidSchemaException;
@@ -21,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 record ProtobufCodec(
     Descriptor type,
     TypeRegistry types,
+    MessageLayout.Cache layouts,
     Map<String, DataType> messages,
     boolean isFromConnect,
     boolean isReadable,
@@ -46,10 +44,6 @@ record ProtobufCodec(
   /** Protobuf does not parse messages that are nested more deeply. */
   private static final int PATH_DEPTH_MAX = 100;
 
-  /** The names that Debezium and the converter give to the messages of a pipeline. */
-  private static final Pattern GENERATED_MESSAGE =
-      Pattern.compile("Key|Value|Envelope|ConnectDefault\\d+");
-
   static ProtobufCodec of(ProtobufSchema schema) throws InvalidSchemaException {
     FileDescriptor file = schema.descriptor();
     if (file.getMessageTypes().isEmpty()) {
@@ -58,6 +52,7 @@ record ProtobufCodec(
     return new ProtobufCodec(
         file.getMessageTypes().getFirst(),
         UnknownAny.typesOf(file),
+        new MessageLayout.Cache(),
         ReadableJson.typesOf(schema, file),
         schema.text().contains("connect.name"),
         false,
@@ -77,7 +72,8 @@ record ProtobufCodec(
         .filter(each -> each != null && each.getFile().equals(file))
         .findFirst()
         .map(each ->
-            new ProtobufCodec(each, types, messages, isFromConnect, isReadable, hasDeclaredNames))
+            new ProtobufCodec(
+                each, types, layouts, messages, isFromConnect, isReadable, hasDeclaredNames))
         .orElseThrow(() ->
             new InvalidPayloadException(
                 "the schema has no message %s; its messages are %s"
@@ -100,7 +96,7 @@ record ProtobufCodec(
       }
       in.position(in.position() + indexes.getTotalBytesRead());
       return new ProtobufCodec(
-          chosen, types, messages, isFromConnect, isReadable, hasDeclaredNames);
+          chosen, types, layouts, messages, isFromConnect, isReadable, hasDeclaredNames);
     } catch (IOException | IndexOutOfBoundsException _) {
       throw new InvalidPayloadException(
           "the message indexes do not match any message of the schema");
@@ -109,7 +105,7 @@ record ProtobufCodec(
 
   /** Returns the message indexes that {@link #at} reads. */
   byte[] indexes() {
-    if (type.getContainingType() == null && type.getIndex() == 0) {
+    if (type.getIndex() == 0 && type.getContainingType() == null) {
       return new byte[] {0};
     }
     List<Integer> path = new ArrayList<>();
@@ -132,12 +128,12 @@ record ProtobufCodec(
 
   @Override
   public Codec readable() {
-    return new ProtobufCodec(type, types, messages, isFromConnect, true, hasDeclaredNames);
+    return new ProtobufCodec(type, types, layouts, messages, isFromConnect, true, hasDeclaredNames);
   }
 
   @Override
   public Codec withDeclaredNames() {
-    return new ProtobufCodec(type, types, messages, isFromConnect, isReadable, true);
+    return new ProtobufCodec(type, types, layouts, messages, isFromConnect, isReadable, true);
   }
 
   @Override
@@ -176,44 +172,26 @@ record ProtobufCodec(
 
   @Override
   public String toJson(byte[] payload) {
-    return ReadableJson.show(print(payload), readableType());
+    boolean keepsNames =
+        hasDeclaredNames || (isReadable && (isFromConnect || isGenerated(type.getName())));
+    return ReadableJson.show(ProtobufToJson.convert(this, keepsNames, payload), readableType());
   }
 
-  private String print(byte[] payload) {
-    validate(payload);
-    JsonFormat.Printer printer =
-        hasDeclaredNames
-                || (isReadable
-                    && (isFromConnect || GENERATED_MESSAGE.matcher(type.getName()).matches()))
-            ? JsonFormat.printer().preservingProtoFieldNames()
-            : JsonFormat.printer();
-    try {
-      return new UnknownAny(types).print(printer, DynamicMessage.parseFrom(type, payload));
-    } catch (InvalidProtocolBufferException | RuntimeException wrong) {
-      // For example, a timestamp after the year 9999, or a message that only shares its name with a
-      // well-known type.
-      throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
-    }
+  /** Tests for the names that Debezium and the converter give to the messages of a pipeline. */
+  private static boolean isGenerated(String name) {
+    return switch (name) {
+      case "Key", "Value", "Envelope" -> true;
+      default -> name.startsWith("ConnectDefault");
+    };
   }
 
   @Override
   public byte[] fromJson(String json) {
-    return parse(ReadableJson.parse(json, readableType()));
+    return JsonToProtobuf.convert(this, ReadableJson.parse(json, readableType()));
   }
 
   private DataType readableType() {
     return isReadable ? messages.getOrDefault(name(), DataType.ANY) : DataType.ANY;
-  }
-
-  private byte[] parse(String json) {
-    try {
-      String checked = new ProtobufCheck(types, json.length()).json(type, json);
-      DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
-      JsonFormat.parser().usingTypeRegistry(types).merge(checked, message);
-      return message.build().toByteArray();
-    } catch (InvalidProtocolBufferException | UninitializedMessageException wrong) {
-      throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
-    }
   }
 
   /** The JSON omits the fields that the schema lacks. */
@@ -229,7 +207,8 @@ record ProtobufCodec(
   @Override
   public void validate(byte[] payload) {
     try {
-      new ProtobufCheck(types, payload.length).message(type, CodedInputStream.newInstance(payload));
+      new ProtobufCheck(types, new Budget(payload.length))
+          .message(type, CodedInputStream.newInstance(payload));
     } catch (IOException wrong) {
       throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
     }

@@ -1,14 +1,17 @@
 package io.milena.schema.type;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.common.budget.RecordLimits;
@@ -16,6 +19,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses untrusted JSON. Numbers keep their full precision, and input that would be expensive to
@@ -67,9 +71,16 @@ public final class ExactJson {
                           .maxNumberLength(DATA_DIGITS_MAX)
                           .build())
                   .build())
-          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
           .build();
+
+  private static final ObjectReader DATA_TREES = DATA.readerFor(JsonNode.class);
+
+  /** Reads a value from its first token, which is the parser's current one, to its last. */
+  public interface ValueReader<T> {
+    /** Returns what the value means to the caller. */
+    T read(JsonParser in) throws IOException;
+  }
 
   private ExactJson() {}
 
@@ -78,14 +89,42 @@ public final class ExactJson {
    * and -0.0 keeps its sign.
    */
   public static JsonNode readData(String text) throws JsonProcessingException {
+    return readData(text, in -> DATA_TREES.<JsonNode>readValue(in));
+  }
+
+  /**
+   * Like {@link #readData(String)}, but passes the tokens to a reader instead of building a tree.
+   */
+  public static <T> T readData(String text, ValueReader<T> reader) throws JsonProcessingException {
     try (JsonParser in = new DataParser(DATA.createParser(text))) {
-      return DATA.readValue(in, JsonNode.class);
+      if (in.nextToken() == null) {
+        throw new JsonParseException(in, "it is empty");
+      }
+      T value = reader.read(in);
+      if (in.nextToken() != null) {
+        throw new JsonParseException(in, "more text follows its first value");
+      }
+      return value;
     } catch (JsonProcessingException malformed) {
       throw malformed;
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
     } catch (NumberFormatException _) {
       throw outOfRange();
+    }
+  }
+
+  /** A {@link ValueReader} that only applies the limits. It returns the value's last token. */
+  public static JsonToken skipData(JsonParser in) throws IOException {
+    for (JsonToken token = in.currentToken(); ; token = in.nextToken()) {
+      if (token == JsonToken.VALUE_NUMBER_FLOAT) {
+        var _ = in.getNumberTypeFP();
+      } else if (token == JsonToken.VALUE_NUMBER_INT) {
+        ((DataParser) in).countTrailingZeros();
+      }
+      if (in.getParsingContext().inRoot()) {
+        return token;
+      }
     }
   }
 
@@ -165,11 +204,19 @@ public final class ExactJson {
 
   /** Returns whether a text is a number that is cheap to compute with. */
   public static boolean isBoundedNumber(String text) {
+    return boundedNumber(text) != null;
+  }
+
+  /** Returns the number that a text denotes, or null unless it is cheap to compute with. */
+  public static @Nullable BigDecimal boundedNumber(String text) {
+    if (text.length() > StreamReadConstraints.DEFAULT_MAX_NUM_LEN) {
+      return null;
+    }
     try {
-      return text.length() <= StreamReadConstraints.DEFAULT_MAX_NUM_LEN
-          && isWithinLimits(new BigDecimal(text));
+      BigDecimal number = new BigDecimal(text);
+      return isWithinLimits(number) ? number : null;
     } catch (NumberFormatException _) {
-      return false;
+      return null;
     }
   }
 

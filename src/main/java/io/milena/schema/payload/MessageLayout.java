@@ -1,0 +1,127 @@
+package io.milena.schema.payload;
+
+import com.fasterxml.jackson.core.io.SerializedString;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.WireFormat;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the conversions to and from JSON need to know about a Protobuf message type. A descriptor
+ * derives these facts again at each call, which takes longer than the conversion of a field.
+ *
+ * @param fields the fields in the order of their declaration
+ * @param inNumberOrder the fields in the order of Protobuf's JSON
+ * @param byName the fields by their declared names and their JSON names
+ * @param isWellKnown whether the type has a JSON form of its own, which is left to the library
+ */
+record MessageLayout(
+    Descriptor type,
+    List<Field> fields,
+    List<Field> inNumberOrder,
+    Map<String, Field> byName,
+    boolean isWellKnown) {
+
+  private static final Set<String> WELL_KNOWN =
+      Set.of(
+          "Any",
+          "Timestamp",
+          "Duration",
+          "FieldMask",
+          "Struct",
+          "Value",
+          "ListValue",
+          "BoolValue",
+          "Int32Value",
+          "UInt32Value",
+          "Int64Value",
+          "UInt64Value",
+          "FloatValue",
+          "DoubleValue",
+          "StringValue",
+          "BytesValue");
+
+  private static final String PACKAGE = "google.protobuf.";
+
+  /**
+   * A field.
+   *
+   * @param oneof the index of its oneof, or -1
+   * @param holdsNull whether JSON's null is one of its values, instead of the absence of a value
+   */
+  record Field(
+      FieldDescriptor descriptor,
+      int index,
+      WireFormat.FieldType type,
+      SerializedString name,
+      SerializedString jsonName,
+      int oneof,
+      boolean isRepeated,
+      boolean isMap,
+      boolean isRequired,
+      boolean hasPresence,
+      boolean holdsNull) {
+
+    private static Field of(FieldDescriptor field) {
+      return new Field(
+          field,
+          field.getIndex(),
+          field.getLiteType(),
+          new SerializedString(field.getName()),
+          new SerializedString(field.getJsonName()),
+          field.getRealContainingOneof() == null ? -1 : field.getRealContainingOneof().getIndex(),
+          field.isRepeated(),
+          field.isMapField(),
+          field.isRequired(),
+          field.hasPresence(),
+          switch (field.getJavaType()) {
+            case ENUM -> field.getEnumType().getFullName().equals(PACKAGE + "NullValue");
+            case MESSAGE -> field.getMessageType().getFullName().equals(PACKAGE + "Value");
+            default -> false;
+          });
+    }
+  }
+
+  /** Holds the layouts of one schema's types, each from its first use. Thread-safe. */
+  static final class Cache {
+    private final Map<Descriptor, MessageLayout> layouts = new ConcurrentHashMap<>();
+
+    MessageLayout of(Descriptor type) {
+      MessageLayout known = layouts.get(type);
+      return known != null ? known : layouts.computeIfAbsent(type, MessageLayout::of);
+    }
+  }
+
+  private static MessageLayout of(Descriptor type) {
+    List<Field> fields = type.getFields().stream().map(Field::of).toList();
+    Map<String, Field> byName = new HashMap<>();
+    fields.forEach(field -> byName.put(field.name().getValue(), field));
+    // The printed names win, so that printed JSON is read back unchanged.
+    fields.forEach(field -> byName.put(field.jsonName().getValue(), field));
+    return new MessageLayout(
+        type,
+        fields,
+        fields.stream()
+            .sorted(Comparator.comparingInt(field -> field.descriptor().getNumber()))
+            .toList(),
+        byName,
+        type.getFullName().equals(PACKAGE + type.getName()) && WELL_KNOWN.contains(type.getName()));
+  }
+
+  /** Returns the field with a number, or null if the schema has none. */
+  @Nullable Field withNumber(int number) {
+    // Most schemas number their fields from 1 without gaps.
+    if (number <= inNumberOrder.size()
+        && inNumberOrder.get(number - 1).descriptor().getNumber() == number) {
+      return inNumberOrder.get(number - 1);
+    }
+    FieldDescriptor field = type.findFieldByNumber(number);
+    return field == null ? null : fields.get(field.getIndex());
+  }
+}
