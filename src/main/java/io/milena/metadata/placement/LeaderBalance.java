@@ -9,12 +9,13 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 
 /**
  * Determines which replica sets move automatically from a healthy leader to the desired one, which
  * is the preferred replica or the one that {@link LoadBalance} placed. A set moves only after the
- * desired leader has been in service for a while, because a newly started JVM still interprets its
- * code and would slow clients down. This class is not thread-safe.
+ * desired leader has been in service and in sync for a while, because a node that still interprets
+ * its code or copies a backlog would slow clients down. This class is not thread-safe.
  */
 public final class LeaderBalance {
 
@@ -24,7 +25,7 @@ public final class LeaderBalance {
    * @param enabled {@code auto.leader.rebalance.enable}; if false, only ElectLeaders moves healthy
    *     leaders, and no leaders are placed by load
    * @param settling {@code leader.imbalance.check.interval.seconds}: how long a node must be in
-   *     service before leadership returns to it
+   *     service and in sync before leadership returns to it
    * @param imbalanceMaxPercent {@code leader.imbalance.per.broker.percentage}: the percentage of a
    *     node's preferred partitions that other nodes may lead before leadership returns to it
    */
@@ -33,11 +34,20 @@ public final class LeaderBalance {
     public static final Settings AT_ONCE = new Settings(true, Duration.ZERO, 0);
   }
 
+  /**
+   * After this many settling times in service, a node need not be in sync for all sets, so that one
+   * replica that cannot catch up does not keep it idle.
+   */
+  private static final int CATCH_UP_SETTLINGS_MAX = 30;
+
   private final Settings settings;
   private final IntPredicate isPinned;
 
   /** The uptime of the nodes that can lead. */
   private final NodeUptimeTracker uptimes = new NodeUptimeTracker();
+
+  /** The time for which those nodes have had nothing to catch up with. */
+  private final NodeUptimeTracker inSyncTimes = new NodeUptimeTracker();
 
   /**
    * Creates the rule.
@@ -76,14 +86,30 @@ public final class LeaderBalance {
 
   private Set<Integer> settled(MetadataImage image, long nowNanos) {
     uptimes.observe(image, node -> image.canLead(node.id()), nowNanos);
+    Set<Integer> behind = catchingUp(image);
+    inSyncTimes.observe(
+        image, node -> image.canLead(node.id()) && !behind.contains(node.id()), nowNanos);
+    long settlingNanos = settings.settling().toNanos();
     Set<Integer> settled = new HashSet<>();
     for (NodeImage node : image.nodes().values()) {
+      long inSyncNanos = nowNanos - inSyncTimes.since(node, nowNanos);
+      long uptimeNanos = nowNanos - uptimes.since(node, nowNanos);
       if (image.canLead(node.id())
-          && nowNanos - uptimes.since(node, nowNanos) >= settings.settling().toNanos()) {
+          && Math.max(inSyncNanos, uptimeNanos / CATCH_UP_SETTLINGS_MAX) >= settlingNanos) {
         settled.add(node.id());
       }
     }
     return settled;
+  }
+
+  /** Returns the nodes that have a replica which is online, and behind a leader. */
+  private static Set<Integer> catchingUp(MetadataImage image) {
+    return image.replicaSets().values().stream()
+        .filter(set -> set.leader() != ReplicaSetImage.NO_LEADER && !image.isEmpty(set))
+        .flatMap(set ->
+            set.replicas().stream()
+                .filter(node -> !set.isr().contains(node) && !set.offline().contains(node)))
+        .collect(Collectors.toSet());
   }
 
   private Set<Integer> outOfBalance(MetadataImage image) {

@@ -48,6 +48,12 @@ class LeaderBalanceTest {
     assertThat(group.setOf(topic, 0).leader()).isEqualTo(node);
   }
 
+  private static void rejoin(MetadataFixture group, String topic) {
+    ReplicaSetImage set = group.setOf(topic, 0);
+    group.catchUp(set, set.replicas().toArray(Integer[]::new));
+    assertThat(group.setOf(topic, 0).isr()).contains(0);
+  }
+
   private static LeaderBalance balance(boolean enabled, int seconds, int percent) {
     return new LeaderBalance(
         new LeaderBalance.Settings(enabled, Duration.ofSeconds(seconds), percent), _ -> false);
@@ -76,7 +82,7 @@ class LeaderBalanceTest {
   }
 
   @Test
-  void noSetReturnsToRecentlyRestartedNode() {
+  void noSetReturnsToNodeThatHasJustRestartedOrCaughtUp() {
     MetadataFixture group = outOfBalance();
     LeaderBalance balance = balance(true, 10, 0);
     assertReturning(group, balance.check(group.image(), 5 * SECOND));
@@ -86,7 +92,24 @@ class LeaderBalanceTest {
     assertReturning(group, balance.check(group.image(), 16 * SECOND));
     group.start(0, Optional.empty());
     assertReturning(group, balance.check(group.image(), 17 * SECOND));
-    assertReturning(group, balance.check(group.image(), 27 * SECOND), "t", "u");
+    rejoin(group, "t");
+    assertReturning(group, balance.check(group.image(), 27 * SECOND));
+    rejoin(group, "u");
+    assertReturning(group, balance.check(group.image(), 30 * SECOND));
+    assertReturning(group, balance.check(group.image(), 39 * SECOND));
+    assertReturning(group, balance.check(group.image(), 40 * SECOND), "t", "u");
+  }
+
+  @Test
+  void replicaThatStaysBehindDelaysTheReturnOnlyForALimitedTime() {
+    MetadataFixture group = outOfBalance();
+    LeaderBalance balance = balance(true, 10, 0);
+    group.fence(0);
+    group.start(0, Optional.empty());
+    rejoin(group, "t");
+    assertReturning(group, balance.check(group.image(), 0));
+    assertReturning(group, balance.check(group.image(), 299 * SECOND));
+    assertReturning(group, balance.check(group.image(), 300 * SECOND), "t", "u");
   }
 
   @Test
