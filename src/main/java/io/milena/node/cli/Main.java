@@ -40,7 +40,6 @@ import io.milena.node.debug.DebugCommand;
 import java.io.Console;
 import java.io.PrintWriter;
 import java.io.Writer;
-import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -140,8 +139,7 @@ public final class Main implements RootCommand {
   public static void main(String[] args) {
     ProcessLocale.useEnglish();
     logging(isDebug(args));
-    // Each Kafka client needs this server, which another core can start during the parsing.
-    Thread.ofPlatform().daemon().start(ManagementFactory::getPlatformMBeanServer);
+    Preloading.start();
     String[] arguments = translateKafkaTool(args);
     CommandLine command =
         commandLine(Subcommands.neededFor(arguments, allCommands()), isDebug(args));

@@ -29,7 +29,7 @@ final class TrainCommand implements Callable<Integer> {
           List.of("topics", "list"),
           List.of("topics", "describe", TOPIC),
           List.of("topics", "list", "--output", "json"),
-          List.of("produce", TOPIC, "/dev/null", "--quiet"),
+          List.of("produce", TOPIC, System.getProperty("java.home") + "/release"),
           List.of("perf", "produce", TOPIC, "--records", "100", "--output", "json"),
           List.of("consume", TOPIC, "--count", "1", "--group", TOPIC, "--format", ""),
           List.of("consume", TOPIC, "--count", "1", "--format", ""),
