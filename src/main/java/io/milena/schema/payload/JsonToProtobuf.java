@@ -30,13 +30,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonToProtobuf {
 
+  private static final int PATH_LENGTH_MAX = 300;
+
   private final ProtobufCodec codec;
+  private final boolean hasDeclaredNames;
   private final String json;
   private final JsonParser in;
   private final Budget budget;
 
   private JsonToProtobuf(ProtobufCodec codec, String json, JsonParser in) {
     this.codec = codec;
+    this.hasDeclaredNames = codec.showsDeclaredNames();
     this.json = json;
     this.in = in;
     this.budget = new Budget(json.length());
@@ -54,12 +58,12 @@ final class JsonToProtobuf {
     }
     require(JsonToken.START_OBJECT, type.getFullName());
     budget.enter();
-    budget.spend(ProtobufCheck.MESSAGE + (long) Budget.VALUE * layout.fields().size());
+    budget.spend(layout.cost());
     DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
     // The bits of the oneofs follow those of the fields.
     BitSet given = new BitSet();
     for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
-      Field field = layout.byName().get(name);
+      Field field = layout.named(name, hasDeclaredNames);
       if (field == null) {
         throw new InvalidPayloadException(type.getFullName() + " has no field " + name);
       }
@@ -77,7 +81,10 @@ final class JsonToProtobuf {
       try {
         field(field, message);
       } catch (InvalidPayloadException invalid) {
-        throw invalid.inField(name);
+        // A message is cut at its end, so a long path would displace the reason.
+        throw String.valueOf(invalid.getMessage()).length() > PATH_LENGTH_MAX
+            ? invalid
+            : invalid.inField(name);
       }
     }
     for (Field field : layout.fields()) {
@@ -101,7 +108,11 @@ final class JsonToProtobuf {
           .usingTypeRegistry(codec.types())
           .merge(new ProtobufCheck(codec.types(), budget).json(type, text), message);
     } catch (InvalidProtocolBufferException wrong) {
-      throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
+      throw type.getName().equals("Timestamp")
+          ? new InvalidPayloadException(
+              "a time with a zone such as \"2026-01-31T12:00:00Z\" expected, not "
+                  + Excerpts.of(text))
+          : new InvalidPayloadException(String.valueOf(wrong.getMessage()));
     }
     return message.buildPartial();
   }
@@ -122,11 +133,9 @@ final class JsonToProtobuf {
   private void map(Field field, DynamicMessage.Builder message) throws IOException {
     require(JsonToken.START_OBJECT, "an object");
     MessageLayout entry = codec.layouts().of(field.descriptor().getMessageType());
-    Field key = entry.byName().get("key");
-    Field value = entry.byName().get("value");
-    if (key == null || value == null) {
-      throw new InvalidPayloadException(entry.type().getFullName() + " is not a map entry");
-    }
+    Field key = entry.ofEntry("key");
+    Field value = entry.ofEntry("value");
+    budget.enter();
     Set<Object> keys = new HashSet<>();
     while (in.nextToken() == JsonToken.FIELD_NAME) {
       budget.spend(ProtobufCheck.MESSAGE);
@@ -140,6 +149,7 @@ final class JsonToProtobuf {
       pair.setField(value.descriptor(), value(value));
       message.addRepeatedField(field.descriptor(), pair.buildPartial());
     }
+    budget.leave();
   }
 
   /** Returns the current value, or the current name of a map, as the library represents it. */

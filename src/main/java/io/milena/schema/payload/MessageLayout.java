@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param fields the fields in the order of their declaration
  * @param inNumberOrder the fields in the order of Protobuf's JSON
- * @param byName the fields by their declared names and their JSON names
+ * @param cost what one message spends of a {@link Budget}, apart from its values
  * @param isWellKnown whether the type has a JSON form of its own, which is left to the library
  */
 record MessageLayout(
@@ -26,6 +26,8 @@ record MessageLayout(
     List<Field> fields,
     List<Field> inNumberOrder,
     Map<String, Field> byName,
+    Map<String, Field> byJsonName,
+    long cost,
     boolean isWellKnown) {
 
   private static final Set<String> WELL_KNOWN =
@@ -101,9 +103,13 @@ record MessageLayout(
   private static MessageLayout of(Descriptor type) {
     List<Field> fields = type.getFields().stream().map(Field::of).toList();
     Map<String, Field> byName = new HashMap<>();
-    fields.forEach(field -> byName.put(field.name().getValue(), field));
-    // The printed names win, so that printed JSON is read back unchanged.
-    fields.forEach(field -> byName.put(field.jsonName().getValue(), field));
+    Map<String, Field> byJsonName = new HashMap<>();
+    long cost = ProtobufCheck.MESSAGE;
+    for (Field field : fields) {
+      byName.put(field.name().getValue(), field);
+      byJsonName.put(field.jsonName().getValue(), field);
+      cost += Budget.VALUE + field.jsonName().charLength();
+    }
     return new MessageLayout(
         type,
         fields,
@@ -111,7 +117,33 @@ record MessageLayout(
             .sorted(Comparator.comparingInt(field -> field.descriptor().getNumber()))
             .toList(),
         byName,
-        type.getFullName().equals(PACKAGE + type.getName()) && WELL_KNOWN.contains(type.getName()));
+        byJsonName,
+        cost,
+        isWellKnown(type));
+  }
+
+  static boolean isWellKnown(Descriptor type) {
+    return type.getFullName().equals(PACKAGE + type.getName())
+        && WELL_KNOWN.contains(type.getName());
+  }
+
+  /**
+   * Returns the field with a name of either kind, or null.
+   *
+   * @param prefersDeclared which field wins if the JSON name of one is the declared name of another
+   */
+  @Nullable Field named(String name, boolean prefersDeclared) {
+    Field preferred = (prefersDeclared ? byName : byJsonName).get(name);
+    return preferred != null ? preferred : (prefersDeclared ? byJsonName : byName).get(name);
+  }
+
+  /** Returns the field "key" or "value" of a map's entry, which a schema can declare by hand. */
+  Field ofEntry(String name) {
+    Field field = byName.get(name);
+    if (field == null || field.isRepeated()) {
+      throw new InvalidPayloadException(type.getFullName() + " is not a valid map entry");
+    }
+    return field;
   }
 
   /** Returns the field with a number, or null if the schema has none. */

@@ -10,6 +10,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.TypeRegistry;
+import com.google.protobuf.Value;
 import com.google.protobuf.WireFormat;
 import io.milena.common.notation.Excerpts;
 import io.milena.schema.data.Numbers;
@@ -48,6 +49,8 @@ final class ProtobufCheck {
 
   private static final Set<String> TIMES =
       Set.of("google.protobuf.Timestamp", "google.protobuf.Duration");
+  private static final Set<String> UNTYPED =
+      Set.of("google.protobuf.Struct", "google.protobuf.Value", "google.protobuf.ListValue");
   private static final Pattern FINER_THAN_NANOS = Pattern.compile("\\.\\d{9}0*+[1-9]");
 
   private final TypeRegistry types;
@@ -202,7 +205,12 @@ final class ProtobufCheck {
     budget.spend(MESSAGE + (long) Budget.VALUE * type.getFields().size());
     Descriptor held = type.getFullName().equals(ANY) ? held(value.path("@type").asText()) : null;
     if (held != null) {
-      json(held, held.getFullName().equals(ANY) || isWrapper(held) ? value.path("value") : value);
+      json(held, MessageLayout.isWellKnown(held) ? value.path("value") : value);
+    } else if (UNTYPED.contains(type.getFullName())) {
+      if (value.isNumber()) {
+        json(Value.getDescriptor().findFieldByNumber(Value.NUMBER_VALUE_FIELD_NUMBER), value);
+      }
+      value.forEach(each -> json(Value.getDescriptor(), each));
     } else if (isWrapper(type)) {
       type.getFields().forEach(each -> json(each, value));
     } else if (value.isTextual()

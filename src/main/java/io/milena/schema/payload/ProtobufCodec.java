@@ -172,9 +172,11 @@ record ProtobufCodec(
 
   @Override
   public String toJson(byte[] payload) {
-    boolean keepsNames =
-        hasDeclaredNames || (isReadable && (isFromConnect || isGenerated(type.getName())));
-    return ReadableJson.show(ProtobufToJson.convert(this, keepsNames, payload), readableType());
+    return ReadableJson.show(ProtobufToJson.convert(this, payload), readableType());
+  }
+
+  boolean showsDeclaredNames() {
+    return hasDeclaredNames || (isReadable && (isFromConnect || isGenerated(type.getName())));
   }
 
   /** Tests for the names that Debezium and the converter give to the messages of a pipeline. */

@@ -4,10 +4,10 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.DynamicMessage;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import com.google.protobuf.util.JsonFormat;
@@ -30,31 +30,37 @@ final class ProtobufToJson {
   /** The values of a repeated field. */
   private record Repeated(List<Object> values) {}
 
+  /** An encoded message. Protobuf merges its parts, whereas it replaces other values. */
+  private record Encoded(List<ByteString> parts) {
+    static Encoded of(ByteString part) {
+      return new Encoded(new ArrayList<>(List.of(part)));
+    }
+  }
+
   private final ProtobufCodec codec;
   private final boolean hasDeclaredNames;
   private final JsonGenerator out;
   private final Budget budget;
 
-  private ProtobufToJson(
-      ProtobufCodec codec, boolean hasDeclaredNames, JsonGenerator out, Budget budget) {
+  private ProtobufToJson(ProtobufCodec codec, JsonGenerator out, Budget budget) {
     this.codec = codec;
-    this.hasDeclaredNames = hasDeclaredNames;
+    this.hasDeclaredNames = codec.showsDeclaredNames();
     this.out = out;
     this.budget = budget;
   }
 
-  static String convert(ProtobufCodec codec, boolean hasDeclaredNames, byte[] payload) {
+  static String convert(ProtobufCodec codec, byte[] payload) {
     BoundedText json = new BoundedText();
     try (JsonGenerator out = JSON.createGenerator(json)) {
-      new ProtobufToJson(codec, hasDeclaredNames, out, new Budget(payload.length))
-          .message(codec.type(), UnsafeByteOperations.unsafeWrap(payload));
+      new ProtobufToJson(codec, out, new Budget(payload.length))
+          .message(codec.type(), Encoded.of(UnsafeByteOperations.unsafeWrap(payload)));
     } catch (IOException wrong) {
       throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
     }
     return json.toString();
   }
 
-  private void message(Descriptor type, ByteString bytes) throws IOException {
+  private void message(Descriptor type, Encoded bytes) throws IOException {
     MessageLayout layout = codec.layouts().of(type);
     if (layout.isWellKnown()) {
       out.writeRawValue(wellKnown(type, bytes));
@@ -77,12 +83,16 @@ final class ProtobufToJson {
     budget.leave();
   }
 
-  private String wellKnown(Descriptor type, ByteString bytes) throws IOException {
-    new ProtobufCheck(codec.types(), budget).message(type, bytes.newCodedInput());
+  private String wellKnown(Descriptor type, Encoded bytes) throws IOException {
+    DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
+    for (ByteString part : bytes.parts()) {
+      new ProtobufCheck(codec.types(), budget).message(type, part.newCodedInput());
+      message.mergeFrom(part);
+    }
     JsonFormat.Printer printer =
         hasDeclaredNames ? JsonFormat.printer().preservingProtoFieldNames() : JsonFormat.printer();
     try {
-      return new UnknownAny(codec.types()).print(printer, DynamicMessage.parseFrom(type, bytes));
+      return new UnknownAny(codec.types()).print(printer, message.build());
     } catch (RuntimeException wrong) {
       // For example, a timestamp after the year 9999, or a message that only shares its name with a
       // well-known type.
@@ -91,11 +101,23 @@ final class ProtobufToJson {
   }
 
   /** Returns the values by the index of their field. Those of messages are still encoded. */
-  private @Nullable Object[] read(MessageLayout layout, ByteString bytes) throws IOException {
-    budget.spend(ProtobufCheck.MESSAGE + (long) Budget.VALUE * layout.fields().size());
+  private @Nullable Object[] read(MessageLayout layout, Encoded bytes) throws IOException {
+    budget.spend(layout.cost());
     @Nullable Object[] values = new Object[layout.fields().size()];
     @Nullable Field[] chosen = new Field[layout.type().getOneofCount()];
-    CodedInputStream in = bytes.newCodedInput();
+    for (ByteString part : bytes.parts()) {
+      readPart(layout, part, values, chosen);
+    }
+    return values;
+  }
+
+  /**
+   * @param chosen the last field of each oneof
+   */
+  private void readPart(
+      MessageLayout layout, ByteString part, @Nullable Object[] values, @Nullable Field[] chosen)
+      throws IOException {
+    CodedInputStream in = part.newCodedInput();
     in.enableAliasing(true);
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       Field field = layout.withNumber(WireFormat.getTagFieldNumber(tag));
@@ -109,19 +131,28 @@ final class ProtobufToJson {
           }
           chosen[field.oneof()] = field;
         }
-        readValue(field, in, values);
+        readValue(field, part, in, values);
       } else {
         int outer = ProtobufCheck.enterPacked(field.descriptor(), tag, in);
         while (!in.isAtEnd()) {
-          readValue(field, in, values);
+          readValue(field, part, in, values);
         }
         in.popLimit(outer);
       }
     }
-    return values;
   }
 
-  private void readValue(Field field, CodedInputStream in, @Nullable Object[] values)
+  /** Reads the fields of a group, which ends with a tag instead of beginning with a length. */
+  private static ByteString group(ByteString part, CodedInputStream in) throws IOException {
+    int begin = in.getTotalBytesRead();
+    int tag = in.getLastTag();
+    ProtobufCheck.skip(tag, in);
+    return part.substring(
+        begin, in.getTotalBytesRead() - CodedOutputStream.computeUInt32SizeNoTag(tag));
+  }
+
+  private void readValue(
+      Field field, ByteString part, CodedInputStream in, @Nullable Object[] values)
       throws IOException {
     budget.spend(ProtobufCheck.FIELD);
     Object value =
@@ -136,16 +167,17 @@ final class ProtobufToJson {
           case DOUBLE -> in.readDouble();
           case BOOL -> in.readBool();
           case STRING -> JsonCodec.text(in.readByteBuffer());
-          case BYTES, MESSAGE, GROUP -> in.readBytes();
+          case BYTES -> in.readBytes();
+          case MESSAGE -> Encoded.of(in.readBytes());
+          case GROUP -> Encoded.of(group(part, in));
         };
     Object earlier = values[field.index()];
     if (earlier instanceof Repeated(List<Object> all)) {
       all.add(value);
     } else if (field.isRepeated()) {
       values[field.index()] = new Repeated(new ArrayList<>(List.of(value)));
-    } else if (earlier != null && field.type() == WireFormat.FieldType.MESSAGE) {
-      // Protobuf merges the parts of a message, and replaces other values.
-      values[field.index()] = ((ByteString) earlier).concat((ByteString) value);
+    } else if (earlier instanceof Encoded(List<ByteString> parts)) {
+      parts.addAll(((Encoded) value).parts());
     } else {
       values[field.index()] = value;
     }
@@ -171,21 +203,19 @@ final class ProtobufToJson {
       return value;
     }
     return switch (field.type()) {
-      case MESSAGE -> ByteString.EMPTY;
+      case MESSAGE, GROUP -> Encoded.of(ByteString.EMPTY);
       case ENUM -> ((EnumValueDescriptor) field.descriptor().getDefaultValue()).getNumber();
       default -> field.descriptor().getDefaultValue();
     };
   }
 
   private void map(MessageLayout entry, List<Object> encoded) throws IOException {
-    Field key = entry.byName().get("key");
-    Field value = entry.byName().get("value");
-    if (key == null || value == null) {
-      throw new InvalidProtocolBufferException(entry.type().getFullName() + " is not a map entry");
-    }
+    Field key = entry.ofEntry("key");
+    Field value = entry.ofEntry("value");
+    budget.enter();
     Map<String, Object> entries = new LinkedHashMap<>();
     for (Object each : encoded) {
-      @Nullable Object[] pair = read(entry, (ByteString) each);
+      @Nullable Object[] pair = read(entry, (Encoded) each);
       entries.put(
           text(key, orDefault(key, pair[key.index()])), orDefault(value, pair[value.index()]));
     }
@@ -195,6 +225,7 @@ final class ProtobufToJson {
       value(value, each.getValue());
     }
     out.writeEndObject();
+    budget.leave();
   }
 
   private static String text(Field field, Object value) {
@@ -215,7 +246,7 @@ final class ProtobufToJson {
       case BOOL -> out.writeBoolean((Boolean) value);
       case BYTES -> out.writeBinary(((ByteString) value).toByteArray());
       case ENUM -> constant(field, (Integer) value);
-      case MESSAGE, GROUP -> message(field.descriptor().getMessageType(), (ByteString) value);
+      case MESSAGE, GROUP -> message(field.descriptor().getMessageType(), (Encoded) value);
     }
   }
 
@@ -226,6 +257,7 @@ final class ProtobufToJson {
     } else if (constant == null) {
       out.writeNumber(number);
     } else {
+      budget.spend(constant.getName().length());
       out.writeString(constant.getName());
     }
   }

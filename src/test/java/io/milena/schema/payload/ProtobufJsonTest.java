@@ -39,8 +39,11 @@ class ProtobufJsonTest {
         oneof choice { string x = 25; All y = 26; google.protobuf.NullValue z = 27; }
         ? google.protobuf.Timestamp at = 30; ? google.protobuf.Int32Value wrapped = 31;
         ? google.protobuf.Value free = 32; repeated google.protobuf.StringValue texts = 33;
+        GROUPS
       }
       """;
+
+  private static final String GROUPS = "optional group Grouped = 50 { optional All inner = 1; }";
 
   private static final List<String> TEXTS = List.of("", "a", "é😀", "<\"\\\n&>", "true", "12");
   private static final double[] NUMBERS = {
@@ -53,14 +56,15 @@ class ProtobufJsonTest {
   }
 
   private static ProtobufCodec proto3() throws Exception {
-    return codec("syntax = \"proto3\";" + FIELDS.replace("?", ""));
+    return codec("syntax = \"proto3\";" + FIELDS.replace("?", "").replace("GROUPS", ""));
   }
 
   @Test
   @Seeded
   void randomMessagesAreConvertedAsByTheLibrary() throws Exception {
     Random random = new Random(Seeds.single());
-    ProtobufCodec proto2 = codec("syntax = \"proto2\";" + FIELDS.replace("?", "optional"));
+    ProtobufCodec proto2 =
+        codec("syntax = \"proto2\";" + FIELDS.replace("?", "optional").replace("GROUPS", GROUPS));
     for (ProtobufCodec codec : List.of(proto2, proto3())) {
       for (int i = 0; i < 300; i++) {
         // Two messages in a row have their fields out of order, and are merged.
@@ -174,6 +178,8 @@ class ProtobufJsonTest {
           {"x":"a","y":{}}                    | oneof that already has a value
           {"u":{"1":{},"1.0":{}}}             | is given twice
           {"r":[null]}                        | cannot be null
+          {"free":{"a":[9007199254740993]}}   | would be rounded
+          {"at":"2026-01-31 12:00:00"}        | a time with a zone
           {"r":"a"}                           | an array expected
           {"at":"2026-01-31T12:00:00.1234567891Z"} | more precise than a nanosecond
           """)
@@ -182,6 +188,30 @@ class ProtobufJsonTest {
     assertThatThrownBy(() -> codec.fromJson(json))
         .isInstanceOf(InvalidPayloadException.class)
         .hasMessageContaining(reason);
+  }
+
+  @Test
+  void rejectsWhatProtobufParsersReject() throws Exception {
+    Codec codec = proto3();
+    String nested = "{\"u\":{\"1\":".repeat(60) + "{}" + "}}".repeat(60);
+    assertThatThrownBy(() -> codec.fromJson(nested)).hasMessageContaining("100 levels");
+    // Each part of the field "next" is malformed, although their concatenation is not.
+    assertThatThrownBy(() -> codec.toJson(HexFormat.of().parseHex("8201010882010101")))
+        .isInstanceOf(InvalidPayloadException.class);
+  }
+
+  @Test
+  void readsItsOwnJsonIfTheNamesOfFieldsOverlap() throws Exception {
+    Codec codec =
+        codec(
+            """
+            syntax = "proto3";
+            message M { string x = 1 [json_name = "y"]; string y = 2 [json_name = "z"]; }
+            """);
+    byte[] payload = HexFormat.of().parseHex("0a0161120162");
+    for (Codec each : List.of(codec, codec.withDeclaredNames())) {
+      assertThat(each.fromJson(each.toJson(payload))).isEqualTo(payload);
+    }
   }
 
   @Test
