@@ -89,7 +89,7 @@ record Pruning(Declared declared, Actual actual, Plan plan) {
             delete(
                 Kind.TOPIC,
                 name,
-                "its records and its dead letters are deleted",
+                "its records and any dead letters are deleted",
                 new Step.DeleteTopic(topic.id()));
           }
         });

@@ -77,6 +77,7 @@ record CellTypes(
     }
     return switch (type.shape()) {
       case Shape.Primitive.BOOLEAN -> bool(text);
+      case Shape.Primitive.ANY -> isJson(text) ? raw(text) : TextNode.valueOf(cell);
       case Shape.Primitive number when number.isNumber() ->
           NOT_FINITE.contains(text) ? TextNode.valueOf(text) : number(text, number.isInteger());
       case Shape.Composite _, Shape.ArrayOf _, Shape.MapOf _ -> nested(text);
@@ -87,8 +88,7 @@ record CellTypes(
   private static boolean isText(DataType type) {
     return type.shape() instanceof Shape.Union union
         ? union.fields().stream().anyMatch(each -> each.type().shape() == Shape.Primitive.STRING)
-        : type.logical() == null
-            && (type.shape() == Shape.Primitive.STRING || type.shape() == Shape.Primitive.ANY);
+        : type.logical() == null && type.shape() == Shape.Primitive.STRING;
   }
 
   private static JsonNode bool(String text) {
@@ -161,6 +161,15 @@ record CellTypes(
         throw notJson;
       }
       return TextNode.valueOf(text);
+    }
+  }
+
+  private static boolean isJson(String text) {
+    try {
+      StrictJson.require(Utils.utf8(text), "the cell", 1);
+      return true;
+    } catch (InputException _) {
+      return false;
     }
   }
 

@@ -34,6 +34,9 @@ final class TableRecords {
    */
   private record Column(int index, List<String> parents, Field field) {}
 
+  /** The type of a column that no schema describes. */
+  private static final DataType TEXT = DataType.of(Shape.Primitive.STRING).withOptional(true);
+
   private final List<String> headings;
   private final CellTypes types;
   private final Destination destination;
@@ -113,7 +116,7 @@ final class TableRecords {
                     && each.shape() instanceof Shape.Primitive shape
                     && shape.isInteger())
             .findFirst()
-            .orElse(DataType.ANY);
+            .orElse(TEXT);
     return new Column(index, List.of(), new Field(heading, type));
   }
 
@@ -154,7 +157,7 @@ final class TableRecords {
     }
     if (!(parent.shape() instanceof Shape.Struct struct)) {
       return parent.shape() == Shape.Primitive.ANY
-          ? new Column(index, parents, new Field(name, DataType.ANY))
+          ? new Column(index, parents, new Field(name, TEXT))
           : null;
     }
     Field field = field(struct, name);
@@ -166,7 +169,7 @@ final class TableRecords {
     if (outer != null) {
       return column(index, with(parents, outer.name()), name.substring(dot + 1), outer.type());
     }
-    return struct.isOpen() ? new Column(index, parents, new Field(name, DataType.ANY)) : null;
+    return struct.isOpen() ? new Column(index, parents, new Field(name, TEXT)) : null;
   }
 
   private static @Nullable Field field(Shape.Struct struct, String name) {

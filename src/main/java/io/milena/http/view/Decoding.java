@@ -40,7 +40,11 @@ public record Decoding(DataFormat keys, DataFormat values, DataDecoder decoder) 
   }
 
   private static DataFormat format(Exchange exchange, String parameter) {
-    DataFormat fallback = exchange.queryFlag("decode", false) ? DataFormat.AUTO : DataFormat.STRING;
+    // The fields of a record with a schema exist only when it is decoded.
+    boolean exportsFields =
+        exchange.query("as").orElse("").equals("csv") && exchange.query("columns").isPresent();
+    DataFormat fallback =
+        exchange.queryFlag("decode", exportsFields) ? DataFormat.AUTO : DataFormat.STRING;
     try {
       return exchange.query(parameter).map(DataFormat::named).orElse(fallback);
     } catch (InputException unknown) {

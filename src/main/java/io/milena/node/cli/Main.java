@@ -67,7 +67,7 @@ import picocli.CommandLine.ScopeType;
     exitCodeList = {
       "0:success",
       "1:the operation was rejected or failed",
-      "2:invalid command line or configuration value; nothing was changed",
+      "2:invalid command line, configuration value or input",
       "3:the resource does not exist, or the node is not running",
       "4:the cluster is unreachable, or the request timed out",
       "5:the resource already exists or is in use",

@@ -200,6 +200,24 @@ class FilesTest {
   }
 
   @Test
+  void fieldsOfAnyTypeAreJsonOrElseText() throws Exception {
+    String proto =
+        "syntax = 'proto3'; import 'google/protobuf/struct.proto';"
+            + " message M { google.protobuf.Value v = 1; google.protobuf.Struct s = 2; }";
+    produce(
+        "--input csv --schema " + file(".proto", proto.getBytes(UTF_8)),
+        "v,s\n5,\"{\"\"a\"\":true}\"\n[1],\n007,\n");
+    assertThat(consume())
+        .isEqualTo(
+            """
+            {"v":5.0,"s":{"a":true}}
+            {"v":[1.0]}
+            {"v":"007"}
+            """);
+    assertThat(stream("&columns=v")).contains("\n5.0,", "\n[1.0],");
+  }
+
+  @Test
   void badRowIsReportedWithWhatWasSentAndTheRestCanFollow() throws IOException {
     String schema = file(".avsc", ORDER.getBytes(UTF_8));
     String table = "id,zip,total,day\n1,\"a\nb\",1,\n2,b,2,%s\n3,c,3,\n";
