@@ -26,7 +26,7 @@ class Tiered(Milena):
 
     def __init__(self, side, store_port, nodes, restore_points, grace_period):
         super().__init__(side.directory, side.tools, side.port, False, nodes)
-        self._environment = {'AWS_ACCESS_KEY_ID': store.USER, 'AWS_SECRET_ACCESS_KEY': store.PASSWORD, 'AWS_SESSION_TOKEN': ''}
+        self.environment = {'AWS_ACCESS_KEY_ID': store.USER, 'AWS_SECRET_ACCESS_KEY': store.PASSWORD, 'AWS_SESSION_TOKEN': ''}
         self._options = ['--http', 'off', '-o', 'milena.tier=' + URL, '-o', 'milena.tier.endpoint=http://127.0.0.1:%d' % store_port,
                          '-o', 'milena.tier.interval=' + restore_points, '-o', 'milena.tier.grace-period=' + grace_period,
                          '-o', 'log.retention.check.interval.ms=1000']
