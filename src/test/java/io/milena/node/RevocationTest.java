@@ -51,6 +51,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,6 +60,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Revokes each kind of credential at one node, while it has each kind of connection to another. */
 @Timeout(120)
+@Tag("ci")
 class RevocationTest {
 
   private static final String SCRAM = "SCRAM-SHA-512";

@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs the {@link SilentFaultScenario}, with each value of {@code min.insync.replicas} in turn. */
 @Tag("slow")
+@Tag("ci")
 class SilentFaultSimulationTest {
 
   @ParameterizedTest

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
  * Runs the cluster simulation with a faulty object store. {@link TierChecker} lists the invariants.
  */
 @Tag("slow")
+@Tag("ci")
 class TierSimulationTest {
 
   @Test

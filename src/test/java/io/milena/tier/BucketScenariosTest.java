@@ -53,6 +53,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Scripts situations in virtual time, with the default intervals and sizes. */
 @Tag("slow")
+@Tag("ci")
 class BucketScenariosTest {
   private static final String TIERED = "remote.storage.enable=true";
   private static final int HOUR = 12;
