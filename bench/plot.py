@@ -20,9 +20,9 @@ PANELS = [  # workload, figure, divisor, title, scale
 
 
 def cpu_ratios(page_path):
-    """Yields the highest and the lowest ratio, the workload and the cluster size of each cell in the page's first table."""
+    """Yields the highest and the lowest ratio, the workload and the cluster size of each cell in the page's table of CPU ratios."""
     with open(page_path) as page:
-        rows = re.search(r'(?m)(^\|.*\n)+', page.read()).group().splitlines()
+        rows = re.search(r'(?m)(^\|.*\n)+', page.read().partition('## Broker CPU')[2]).group().splitlines()
     for row in rows[2:]:
         name, one, three, *_ = (cell.strip() for cell in row.split('|')[1:])
         for label, cell in ('One node', one), ('Three secured nodes', three):
