@@ -7,7 +7,6 @@ import io.milena.upgrade.ReleaseArchive;
 import io.milena.upgrade.UpgradeLoad;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -60,7 +59,7 @@ class RollingUpgradeIT {
         hosts.runOnEach("rm -r /opt/milena-" + previous.version());
         load.verifyAfter("last step");
         assertThat(first.run(CHECK)).doesNotContain(UNFINISHED);
-        load.finish(Duration.ofSeconds(2));
+        load.finish();
       }
     }
   }

@@ -6,7 +6,6 @@ import io.milena.tier.S3Server;
 import io.milena.upgrade.ReleaseArchive;
 import io.milena.upgrade.UpgradeLoad;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -28,12 +27,6 @@ class ChartUpgradeIT {
 
   private static final String NAME = "rollback";
   private static final String MACHINE_IP = "10.77.0.1";
-
-  /**
-   * The goal is 2 s, but a starting pod saturates two cores, which stalls all partitions alike. A
-   * leader that is not handed over would take longer than this to be replaced.
-   */
-  private static final Duration GAP_LIMIT = Duration.ofSeconds(3);
 
   @Test
   void upgradeAndRollbackLoseNoRecordAndBarelyPauseWrites(
@@ -59,7 +52,7 @@ class ChartUpgradeIT {
       release.upgradeTo(currentHome);
       release.milena("features --upgrade milena.formats.version");
       verify(release, current, load, "second upgrade");
-      load.finish(GAP_LIMIT);
+      load.finish();
     } finally {
       release.saveLogs(NAME);
       cluster.deleteNamespaces();

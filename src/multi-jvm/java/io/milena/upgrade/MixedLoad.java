@@ -70,9 +70,9 @@ final class MixedLoad {
     run(link.formatted("out", peerBootstrap, bootstrap, ORDERS, "source"));
 
     transactions = new TransactionalLoad(cluster, "payments");
-    orders = produce(cluster, ORDERS, new LoadRate(30, 100));
-    tiered = produce(cluster, TIERED, new LoadRate(15, 2_000));
-    peerRecords = produce(peer, MIRRORED, new LoadRate(10, 100));
+    orders = produce(cluster, ORDERS, new LoadRate(100, 100));
+    tiered = produce(cluster, TIERED, new LoadRate(60, 5_000));
+    peerRecords = produce(peer, MIRRORED, new LoadRate(30, 100));
     for (String protocol : List.of("classic", "consumer")) {
       Map<String, String> settings = new HashMap<>(BATCHING);
       settings.put("group.protocol", protocol);
@@ -93,7 +93,7 @@ final class MixedLoad {
     Map<String, String> tiering =
         Map.of(
             "remote.storage.enable", "true",
-            "segment.ms", "10000",
+            "segment.bytes", "1048576",
             "local.retention.ms", "1000");
     admin
         .createTopics(

@@ -34,6 +34,9 @@ public final class UpgradeLoad implements AutoCloseable {
           "AWS_ACCESS_KEY_ID=" + S3Server.ACCESS_KEY,
           "AWS_SECRET_ACCESS_KEY=" + S3Server.SECRET_KEY);
 
+  /** No partition may be without writes for this long during an upgrade or a rollback. */
+  private static final Duration GAP_MAX = Duration.ofSeconds(2);
+
   private final LoadProcess process;
   private final String storeEndpoint;
   private final Map<String, Duration> gaps = new LinkedHashMap<>();
@@ -113,12 +116,12 @@ public final class UpgradeLoad implements AutoCloseable {
 
   /**
    * Stops the clients, verifies the transactions and the last records, and asserts that no step has
-   * left a partition without writes for as long as the limit.
+   * left a partition without writes for 2 s.
    */
-  public void finish(Duration gapLimit) throws IOException {
+  public void finish() throws IOException {
     process.request("finish");
     System.out.println("The longest times without writes: " + gaps);
-    assertThat(gaps).allSatisfy((step, gap) -> assertThat(gap).as(step).isLessThan(gapLimit));
+    assertThat(gaps).allSatisfy((step, gap) -> assertThat(gap).as(step).isLessThan(GAP_MAX));
   }
 
   @Override
