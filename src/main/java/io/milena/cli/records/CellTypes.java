@@ -77,7 +77,7 @@ record CellTypes(
     }
     return switch (type.shape()) {
       case Shape.Primitive.BOOLEAN -> bool(text);
-      case Shape.Primitive.ANY -> isJson(text) ? raw(text) : TextNode.valueOf(cell);
+      case Shape.Primitive.ANY -> untyped(cell, text);
       case Shape.Primitive number when number.isNumber() ->
           NOT_FINITE.contains(text) ? TextNode.valueOf(text) : number(text, number.isInteger());
       case Shape.Composite _, Shape.ArrayOf _, Shape.MapOf _ -> nested(text);
@@ -164,13 +164,13 @@ record CellTypes(
     }
   }
 
-  private static boolean isJson(String text) {
+  private JsonNode untyped(String cell, String text) {
     try {
       StrictJson.require(Utils.utf8(text), "the cell", 1);
-      return true;
     } catch (InputException _) {
-      return false;
+      return TextNode.valueOf(cell);
     }
+    return NUMBER.matcher(text).matches() ? number(text, false) : raw(text);
   }
 
   private static JsonNode raw(String json) {

@@ -20,7 +20,10 @@ class CellTypesTest {
       textBlock =
           """
           STRING  | , |   | 007           | "007"
-          ANY     | ; |   | 1.234         | "1.234"
+          STRING  | ; |   | 1.234         | "1.234"
+          ANY     | , |   | 007           | "007"
+          ANY     | , |   | 1.234         | 1.234
+          ANY     | , |   | [true]        | [true]
           INT32   | , |   | +007          | 7
           INT32   | , |   | 0             | 0
           INT32   | ; | , | 1.000         | 1000
@@ -43,6 +46,7 @@ class CellTypesTest {
       textBlock =
           """
           FLOAT64 | ; |   | 1.234      | --decimal-separator
+          ANY     | ; |   | 1.234      | --decimal-separator
           INT32   | , |   | 1.000      | --decimal-separator
           FLOAT64 | , |   | 1,234      | --decimal-separator
           FLOAT64 | ; | , | 12.5       | --decimal-separator
