@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the conversions to and from JSON need to know about a Protobuf message type. A descriptor
- * derives these facts again at each call, which takes longer than the conversion of a field.
+ * The facts about a Protobuf message type that the conversions to and from JSON use. A descriptor
+ * derives them again at each call, which takes longer than the conversion of a field.
  *
  * @param fields the fields in the order of their declaration
  * @param inNumberOrder the fields in the order of Protobuf's JSON
