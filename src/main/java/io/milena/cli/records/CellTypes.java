@@ -85,6 +85,21 @@ record CellTypes(
     };
   }
 
+  /** Returns whether an export writes this cell both for a string and for another JSON value. */
+  static boolean hasTwoExportedForms(String cell, DataType type) {
+    boolean holdsBoth =
+        type.shape() instanceof Shape.Union union
+            ? isText(type) && union.fields().stream().anyMatch(each -> !isQuoted(each.type()))
+            : type.shape() == Shape.Primitive.ANY;
+    return holdsBoth && isJson(cell.strip());
+  }
+
+  private static boolean isQuoted(DataType type) {
+    return isText(type)
+        || type.logical() instanceof Temporal
+        || type.shape() instanceof Shape.Enumeration;
+  }
+
   private static boolean isText(DataType type) {
     return type.shape() instanceof Shape.Union union
         ? union.fields().stream().anyMatch(each -> each.type().shape() == Shape.Primitive.STRING)
@@ -165,12 +180,19 @@ record CellTypes(
   }
 
   private JsonNode untyped(String cell, String text) {
-    try {
-      StrictJson.require(Utils.utf8(text), "the cell", 1);
-    } catch (InputException _) {
+    if (!isJson(text)) {
       return TextNode.valueOf(cell);
     }
     return NUMBER.matcher(text).matches() ? number(text, false) : raw(text);
+  }
+
+  private static boolean isJson(String text) {
+    try {
+      StrictJson.require(Utils.utf8(text), "the cell", 1);
+      return true;
+    } catch (InputException _) {
+      return false;
+    }
   }
 
   private static JsonNode raw(String json) {

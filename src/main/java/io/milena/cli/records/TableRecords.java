@@ -256,7 +256,13 @@ final class TableRecords {
 
   private @Nullable JsonNode value(Column column, List<@Nullable String> row) {
     try {
-      return types.json(cell(row, column.index()), column.field());
+      String cell = cell(row, column.index());
+      if (isExport && cell != null && CellTypes.hasTwoExportedForms(cell, column.field().type())) {
+        throw new InputException(
+            "%s may have been text or another value, because an export of fields has no types: to copy such records, use 'consume --csv --stored'"
+                .formatted(Excerpts.quote(cell)));
+      }
+      return types.json(cell, column.field());
     } catch (InputException invalid) {
       throw new InputException(
           "column %s: %s"

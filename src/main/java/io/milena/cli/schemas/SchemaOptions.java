@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -158,7 +159,7 @@ public final class SchemaOptions {
         .findFirst();
   }
 
-  /** Registers or fetches the schemas. */
+  /** Fetches the schemas. A file is checked now, and registered with its first valid record. */
   public Encoder encoder(Connection connection, String topic) {
     if (valueSchema == null && (message != null || !references.isEmpty())) {
       throw CliException.usage("--message and --reference require --schema");
@@ -194,11 +195,21 @@ public final class SchemaOptions {
         new SchemaChoice(
             isKey, null, isKey ? SubjectStrategy.TOPIC_NAME : strategy, content, id, -1, chosen);
     try {
-      LoadedSchema found = request(() -> registry.resolve(topic, choice));
+      LoadedSchema found = request(() -> registry.preview(topic, choice));
       Codec whole = found.codec().readable();
       Codec codec = chosen == null ? whole : whole.message(chosen);
+      AtomicInteger registered = new AtomicInteger(content == null ? found.id() : -1);
+      String part = isKey ? "key" : "value";
       return new Part(
-          json -> encode(found.id(), codec, json, isKey ? "key" : "value"),
+          json -> {
+            // A schema that fits no record stays out of its subject, where it could be
+            // incompatible with its correction.
+            if (registered.get() < 0) {
+              var _ = encode(found.id(), codec, json, part);
+              registered.set(request(() -> registry.locate(topic, choice)).id());
+            }
+            return encode(registered.get(), codec, json, part);
+          },
           () -> ValueCodec.of(found.schema(), codec, Set.of()).type());
     } catch (InvalidPayloadException wrong) {
       throw CliException.usage(schema + ": " + wrong.getMessage());

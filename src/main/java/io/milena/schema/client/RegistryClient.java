@@ -62,6 +62,11 @@ public final class RegistryClient {
     return parse(send(topic, choice, null));
   }
 
+  /** Like {@link #resolve}, but registers nothing. The ID of a new schema is only provisional. */
+  public LoadedSchema preview(String topic, SchemaChoice choice) {
+    return parse(send(new SchemaRequest(topic, choice.withoutContent(), null, choice.content())));
+  }
+
   /** Like {@link #resolve}, but does not parse the schema. */
   public SchemaResponse locate(String topic, SchemaChoice choice) {
     return send(topic, choice, null);

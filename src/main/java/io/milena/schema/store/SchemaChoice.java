@@ -41,6 +41,11 @@ public record SchemaChoice(
     return new SchemaChoice(false, subject, SubjectStrategy.TOPIC_NAME, content, -1, version, null);
   }
 
+  /** Returns a choice of the same subject that registers nothing. */
+  public SchemaChoice withoutContent() {
+    return new SchemaChoice(isKey, subject, strategy, null, id, version, message);
+  }
+
   /**
    * Resolves the choice to a schema version, subject to the caller's permissions.
    *

@@ -218,6 +218,37 @@ class FilesTest {
   }
 
   @Test
+  void exportedCellThatMayBeTextOrNumberIsRejected() throws IOException {
+    Map<String, String> schemas =
+        Map.of(
+            ".proto",
+            "syntax = 'proto3'; import 'google/protobuf/struct.proto';"
+                + " message M { google.protobuf.Value v = 1; }",
+            ".json",
+            "{\"type\":\"object\",\"properties\":{\"v\":{\"type\":[\"string\",\"number\"]}}}");
+    for (var each : schemas.entrySet()) {
+      topic = newTopic();
+      String schema = file(each.getKey(), each.getValue().getBytes(UTF_8));
+      produce("--schema " + schema, "{\"v\":\"five\"}\n{\"v\":\"5\"}\n");
+      String export = file(".csv", consume("--csv-fields").getBytes(UTF_8));
+      topic = newTopic();
+      assertThat(run("produce", topic, "-icsv", "--schema", schema, export))
+          .isEqualTo(ExitCode.USAGE);
+      assertThat(err.toString()).contains("line 3", "may have been text", "--csv --stored");
+      assertThat(consume()).isEqualTo("{\"v\":\"five\"}\n");
+    }
+  }
+
+  @Test
+  void schemaThatFitsNoRecordCanBeCorrected() throws IOException {
+    String wrong = file(".avsc", "\"int\"".getBytes(UTF_8));
+    String input = file(".txt", "\"text\"\n".getBytes(UTF_8));
+    assertThat(run("produce", topic, "--schema", wrong, input)).isEqualTo(ExitCode.USAGE);
+    produce("--schema " + file(".avsc", "\"string\"".getBytes(UTF_8)), "\"text\"\n");
+    assertThat(consume()).isEqualTo("\"text\"\n");
+  }
+
+  @Test
   void badRowIsReportedWithWhatWasSentAndTheRestCanFollow() throws IOException {
     String schema = file(".avsc", ORDER.getBytes(UTF_8));
     String table = "id,zip,total,day\n1,\"a\nb\",1,\n2,b,2,%s\n3,c,3,\n";
