@@ -5,6 +5,7 @@ import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.JsonSchema;
 import io.milena.schema.type.ParsedSchema;
+import io.milena.schema.type.ProtobufSchema;
 import java.util.LinkedHashMap;
 import java.util.function.Supplier;
 
@@ -22,6 +23,9 @@ public final class Codecs {
 
   private static final int WEIGHT_MIN = 500;
   private static final int INSTRUCTION_WEIGHT = 5;
+
+  /** A field of about 15 characters gains about 300 bytes when its message is first converted. */
+  private static final int PROTOBUF_WEIGHT = 3;
 
   private final Clock clock;
 
@@ -77,8 +81,11 @@ public final class Codecs {
     try {
       ParsedSchema parsed = schemas.parse(content, false);
       Codec codec = Codec.of(parsed, clock);
-      size +=
-          parsed instanceof JsonSchema json ? INSTRUCTION_WEIGHT * json.patternInstructions() : 0;
+      if (parsed instanceof JsonSchema json) {
+        size += INSTRUCTION_WEIGHT * json.patternInstructions();
+      } else if (parsed instanceof ProtobufSchema) {
+        size *= PROTOBUF_WEIGHT;
+      }
       return new CacheEntry(content, () -> codec, size);
     } catch (RegistryException | InvalidPayloadException wrong) {
       return new CacheEntry(
