@@ -40,7 +40,6 @@ public final class LoadProcess implements AutoCloseable {
                 System.getProperty("java.home") + "/bin/java",
                 "@config/cli-jvm.options",
                 "-Xmx512m",
-                "-XX:-UsePerfData",
                 "-cp",
                 System.getProperty("java.class.path"),
                 main.getName()));

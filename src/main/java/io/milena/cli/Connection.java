@@ -71,6 +71,11 @@ public final class Connection {
 
   private volatile boolean usesLocalCredentials = true;
 
+  /** The result of a search for the client properties of a node on this machine. */
+  private record LocalNode(String addresses, Optional<Path> file, long foundNanos) {}
+
+  private @Nullable LocalNode localNode;
+
   @Option(
       names = "--command-config",
       paramLabel = "FILE",
@@ -241,6 +246,9 @@ public final class Connection {
     // A host that is down neither accepts nor rejects connections, so try the next node after this
     // timeout.
     client.put(CommonClientConfigs.SOCKET_CONNECTION_SETUP_TIMEOUT_MS_CONFIG, "3000");
+    // The clients also back off in routine steps, such as the description of a classic group.
+    // The backoff doubles with each failure.
+    client.put(CommonClientConfigs.RETRY_BACKOFF_MS_CONFIG, "10");
     client.putAll(settings);
     Properties given = givenProperties(bootstrap());
     client.putAll(given);
@@ -328,8 +336,18 @@ public final class Connection {
     }
   }
 
-  private static Optional<Path> localNodeProperties(String addresses) {
-    return DataDirectory.clientPropertiesFor(parseAll(addresses), ProcessOwnership.caller());
+  /** A search reads all processes. It is repeated later, because a node may start meanwhile. */
+  private synchronized Optional<Path> localNodeProperties(String addresses) {
+    LocalNode known = localNode;
+    if (known == null
+        || !known.addresses().equals(addresses)
+        || Progress.since(known.foundNanos()).toSeconds() > 0) {
+      Optional<Path> file =
+          DataDirectory.clientPropertiesFor(parseAll(addresses), ProcessOwnership.caller());
+      known = new LocalNode(addresses, file, System.nanoTime());
+      localNode = known;
+    }
+    return known.file();
   }
 
   private static SecurityProtocol protocol(Map<?, ?> given) {

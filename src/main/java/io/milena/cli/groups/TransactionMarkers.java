@@ -22,7 +22,6 @@ final class TransactionMarkers implements AutoCloseable {
       Map.of(
           ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest",
           ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, "10",
-          ConsumerConfig.RETRY_BACKOFF_MS_CONFIG, "10", // It also delays the lookup of each topic.
           ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, "4096");
 
   private final Connection connection;

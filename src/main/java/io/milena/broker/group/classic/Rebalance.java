@@ -7,6 +7,7 @@ import io.milena.broker.group.GroupContext;
 import io.milena.broker.group.GroupState;
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.group.RebalanceHistory;
+import io.milena.common.protocol.ClientIds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -274,7 +275,9 @@ final class Rebalance {
     moveTo(GroupState.PREPARING_REBALANCE, now);
     if (initial) {
       newMemberAdded = false;
-      int delayMs = config.initialRebalanceDelayMs();
+      // The delay lets the instances of an application start together, but a command starts alone.
+      boolean isCommand = members.all().stream().anyMatch(it -> it.clientId.equals(ClientIds.CLI));
+      int delayMs = isCommand ? 0 : config.initialRebalanceDelayMs();
       initialRemainingMs = Math.max(members.rebalanceTimeoutMs() - delayMs, 0);
       joinBy(now.monotonicMs() + delayMs);
     } else if (members.allJoined()) {

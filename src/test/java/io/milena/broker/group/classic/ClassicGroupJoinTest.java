@@ -3,6 +3,7 @@ package io.milena.broker.group.classic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.group.GroupState;
+import io.milena.common.protocol.ClientIds;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -105,6 +106,15 @@ class ClassicGroupJoinTest {
     assertThat(delayed.response(JoinGroupResponseData.class, first).members()).hasSize(2);
     assertThat(delayed.response(JoinGroupResponseData.class, second).members()).isEmpty();
     assertThat(delayed.group.epoch()).isEqualTo(1);
+  }
+
+  @Test
+  void commandDoesNotWaitForMoreMembers() {
+    GroupHarness delayed = new GroupHarness(GroupHarness.config(3_000, Integer.MAX_VALUE));
+    delayed.clientId = ClientIds.CLI;
+    long join = delayed.joinStatic("", "a");
+    delayed.advance(1);
+    assertThat(delayed.response(JoinGroupResponseData.class, join).members()).hasSize(1);
   }
 
   @Test

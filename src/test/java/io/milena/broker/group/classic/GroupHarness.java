@@ -53,6 +53,7 @@ final class GroupHarness {
   MetadataImage image = MetadataImage.EMPTY;
   Group group;
   boolean holdAppends;
+  String clientId = "client";
   private long nowMs = 1_000_000;
   private long nextRequestId;
   private int nextMember;
@@ -205,7 +206,7 @@ final class GroupHarness {
   long join(JoinGroupRequestData data, int version) {
     return send(
         new ClassicRequest.Join(
-            data, (short) version, "client", "/127.0.0.1", "client-" + nextMember++));
+            data, (short) version, clientId, "/127.0.0.1", "client-" + nextMember++));
   }
 
   long join(String memberId) {
