@@ -84,6 +84,8 @@ class InstallationIT {
     for (String fragment : List.of("tar", "ln", "/usr/local/bin", "useradd")) {
       machines.runOnEach(page.next(fragment));
     }
+    // The other nodes show that the caches are optional.
+    first.run("MILENA_OPTS=-XX:TieredStopAtLevel=1 " + page.next("prepare"));
     for (String fragment : List.of("certs init", "sed", "tier", "endpoint", "install", "AWS")) {
       first.run(page.next(fragment));
     }

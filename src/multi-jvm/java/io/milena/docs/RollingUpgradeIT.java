@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.tier.S3Server;
 import io.milena.upgrade.ReleaseArchive;
 import io.milena.upgrade.UpgradeLoad;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,6 +41,8 @@ class RollingUpgradeIT {
     Path log = Path.of("target/test-logs/rolling-upgrade-load.log");
     try (Hosts hosts = new Hosts(shared)) {
       hosts.start(previous, current);
+      prepare(previous, hosts);
+      prepare(current, hosts);
       try (UpgradeLoad load = new UpgradeLoad(hosts.resolvingNames(), hosts.outsideIp(), log)) {
         install(hosts, previous.version(), load.storeEndpoint());
         load.start("a.example:9092,b.example:9092", credentials(), previous.unpack(outside));
@@ -64,14 +67,30 @@ class RollingUpgradeIT {
     }
   }
 
+  private static PageCommands pageFor(ReleaseArchive release) throws IOException {
+    String text = Files.readString(Path.of(PAGE)).replace("VERSION", release.version());
+    return new PageCommands(PAGE, text);
+  }
+
+  /** Unpacks a release and trains its cache. The hosts are alike, so the others get a copy. */
+  private static void prepare(ReleaseArchive release, Hosts hosts) throws Exception {
+    PageCommands page = pageFor(release);
+    Host first = hosts.all().getFirst();
+    first.run(page.next("tar"));
+    first.run(UpgradeLoad.JVM_VARIABLE + " " + page.next("prepare"));
+    first.run("cp -a /opt/milena-%s /mnt/".formatted(release.version()));
+    for (Host other : hosts.all().subList(1, hosts.all().size())) {
+      other.run("cp -a /mnt/milena-%s /opt/".formatted(release.version()));
+    }
+  }
+
   /** Installs the previous release in the layout of its own pages. */
   private void install(Hosts hosts, String version, String storeEndpoint) throws Exception {
     Host first = hosts.all().getFirst();
     for (Host host : hosts.all()) {
       host.run(
           """
-          tar -xzf milena-%1$s-linux-*.tar.gz --no-same-owner -C /opt
-          ln -s milena-%1$s /opt/milena
+          ln -s milena-%s /opt/milena
           ln -s /opt/milena/bin/milena /usr/local/bin/
           useradd --system --user-group --home-dir /var/lib/milena --shell /usr/sbin/nologin milena
           """
@@ -121,17 +140,17 @@ class RollingUpgradeIT {
   /** Runs steps 1 to 3 on each host, and returns the page's remaining commands. */
   private static PageCommands moveTo(
       ReleaseArchive release, Hosts hosts, UpgradeLoad load, String name) throws Exception {
-    String text = Files.readString(Path.of(PAGE)).replace("VERSION", release.version());
-    PageCommands page = new PageCommands(PAGE, text);
-    List<String> steps =
-        Stream.of("tar", "stop", "ln", "start", "/health/ready").map(page::next).toList();
+    PageCommands page = pageFor(release);
+    List.of("tar", "prepare").forEach(page::skip); // See prepare().
+    List<String> steps = Stream.of("stop", "ln", "start", "/health/ready").map(page::next).toList();
     for (Host host : hosts.all()) {
       host.run("cp /var/log/milena.log '/var/log/before %s.log'".formatted(name));
       for (String step : steps) {
         host.run(step);
       }
       assertThat(host.run("cat /proc/$(cat /run/milena.pid)/cmdline"))
-          .startsWith("/opt/milena-" + release.version() + "/");
+          .startsWith("/opt/milena-" + release.version() + "/")
+          .contains("-XX:AOTCache=");
       if (host == hosts.all().getFirst()) {
         load.verifyAfter(name + " of the first node");
         if (name.equals("upgrade")) {

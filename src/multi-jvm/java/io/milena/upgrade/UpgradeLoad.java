@@ -25,10 +25,13 @@ public final class UpgradeLoad implements AutoCloseable {
   public static final List<String> NODE_SETTINGS =
       List.of("milena.tier.interval=5s", "log.retention.check.interval.ms=2000");
 
-  /** The environment of the nodes. They share two cores, so they use only the fast compiler. */
+  /** The nodes share two cores, so they use only the fast compiler. */
+  public static final String JVM_VARIABLE = "MILENA_OPTS=-XX:TieredStopAtLevel=1";
+
+  /** The environment of the nodes. */
   public static final List<String> NODE_VARIABLES =
       List.of(
-          "MILENA_OPTS=-XX:TieredStopAtLevel=1",
+          JVM_VARIABLE,
           "MILENA_TIER_SECRET=7c1fe08a5b3d9246e1a0c8f35d7b6e92a4f0813c",
           "AWS_REGION=us-east-1",
           "AWS_ACCESS_KEY_ID=" + S3Server.ACCESS_KEY,
