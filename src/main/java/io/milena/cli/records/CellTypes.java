@@ -17,6 +17,7 @@ import io.milena.schema.data.Temporal;
 import java.math.BigInteger;
 import java.time.Instant;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -39,6 +40,8 @@ record CellTypes(
   private static final Pattern AMBIGUOUS = Pattern.compile("[-+]?[1-9]\\d{0,2}\\.\\d{3}");
 
   private static final Pattern GROUPED = Pattern.compile("[-+]?[1-9]\\d{0,2}(,\\d{3})++(\\.\\d*)?");
+  private static final Pattern DECIMAL_COMMA =
+      Pattern.compile("-?(0|[1-9]\\d{0,2}(\\.\\d{3})++|[1-9]\\d*+),\\d++");
   private static final Pattern COUNT = Pattern.compile("-?\\d+");
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
@@ -55,7 +58,8 @@ record CellTypes(
   @Nullable JsonNode json(@Nullable String cell, Field field) {
     DataType type = field.type();
     boolean isText = isText(type);
-    if (cell == null || cell.equals(nullMarker) || (!isText && cell.isBlank())) {
+    boolean canBeBlank = isText || type.shape() == Shape.Primitive.ANY;
+    if (cell == null || cell.equals(nullMarker) || (!canBeBlank && cell.isBlank())) {
       if (field.omitsNull()) {
         return null;
       }
@@ -180,6 +184,9 @@ record CellTypes(
   }
 
   private JsonNode untyped(String cell, String text) {
+    if (Objects.equals(decimalSeparator, ',') && DECIMAL_COMMA.matcher(text).matches()) {
+      return number(text, false);
+    }
     if (!isJson(text)) {
       return TextNode.valueOf(cell);
     }

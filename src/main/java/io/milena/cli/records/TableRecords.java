@@ -17,6 +17,7 @@ import io.milena.schema.payload.JsonPayload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +32,13 @@ final class TableRecords {
    * A column and the field that it fills.
    *
    * @param parents the names of the structs that contain the field
+   * @param isUndeclared whether the schema allows the field without giving it a type
    */
-  private record Column(int index, List<String> parents, Field field) {}
+  private record Column(int index, List<String> parents, Field field, boolean isUndeclared) {
+    Column(int index, List<String> parents, Field field) {
+      this(index, parents, field, false);
+    }
+  }
 
   /** The type of a column that no schema describes. */
   private static final DataType TEXT = DataType.of(Shape.Primitive.STRING).withOptional(true);
@@ -169,7 +175,9 @@ final class TableRecords {
     if (outer != null) {
       return column(index, with(parents, outer.name()), name.substring(dot + 1), outer.type());
     }
-    return struct.isOpen() ? new Column(index, parents, new Field(name, TEXT)) : null;
+    return struct.isOpen()
+        ? new Column(index, parents, new Field(name, TEXT, 0, Set.of(), null, true), true)
+        : null;
   }
 
   private static @Nullable Field field(Shape.Struct struct, String name) {
@@ -257,7 +265,8 @@ final class TableRecords {
   private @Nullable JsonNode value(Column column, List<@Nullable String> row) {
     try {
       String cell = cell(row, column.index());
-      if (isExport && cell != null && CellTypes.hasTwoExportedForms(cell, column.field().type())) {
+      DataType type = column.isUndeclared() ? DataType.ANY : column.field().type();
+      if (isExport && cell != null && CellTypes.hasTwoExportedForms(cell, type)) {
         throw new InputException(
             "%s may have been text or another value, because an export of fields has no types: to copy such records, use 'consume --csv --stored'"
                 .formatted(Excerpts.quote(cell)));

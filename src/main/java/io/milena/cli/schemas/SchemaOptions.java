@@ -88,9 +88,13 @@ public final class SchemaOptions {
    * Converts a key or a value.
    *
    * @param bytes the conversion, or null if the bytes are sent as they are
+   * @param registration registers the schema of a file, whose ID is only provisional until then
    * @param type returns the type of the schema, or null without one
    */
-  private record Part(@Nullable UnaryOperator<byte[]> bytes, Supplier<@Nullable DataType> type) {
+  private record Part(
+      @Nullable UnaryOperator<byte[]> bytes,
+      Runnable registration,
+      Supplier<@Nullable DataType> type) {
     private byte @Nullable [] apply(byte @Nullable [] given) {
       return given == null || bytes == null ? given : bytes.apply(given);
     }
@@ -100,6 +104,7 @@ public final class SchemaOptions {
   public static final class Encoder {
     private final Part keys;
     private final Part values;
+    private volatile boolean isRegistered;
 
     private Encoder(Part keys, Part values) {
       this.keys = keys;
@@ -125,15 +130,27 @@ public final class SchemaOptions {
     }
 
     public ProducerRecord<byte[], byte[]> apply(ProducerRecord<byte[], byte[]> record) {
-      return !encodesKeys() && !encodesValues()
-          ? record
-          : new ProducerRecord<>(
-              record.topic(),
-              record.partition(),
-              record.timestamp(),
-              keys.apply(record.key()),
-              values.apply(record.value()),
-              record.headers());
+      if (!encodesKeys() && !encodesValues()) {
+        return record;
+      }
+      // A schema that fits no record stays out of its subject, where it could block its correction.
+      if (!isRegistered) {
+        var _ = encoded(record);
+        keys.registration().run();
+        values.registration().run();
+        isRegistered = true;
+      }
+      return encoded(record);
+    }
+
+    private ProducerRecord<byte[], byte[]> encoded(ProducerRecord<byte[], byte[]> record) {
+      return new ProducerRecord<>(
+          record.topic(),
+          record.partition(),
+          record.timestamp(),
+          keys.apply(record.key()),
+          values.apply(record.value()),
+          record.headers());
     }
   }
 
@@ -181,6 +198,7 @@ public final class SchemaOptions {
           format == null || format == DataFormat.STRING
               ? null
               : text -> format.serialize(Utils.utf8(text)),
+          () -> {},
           () -> null);
     }
     int id = schema.matches("\\d{1,9}") ? Integer.parseInt(schema) : -1;
@@ -198,18 +216,15 @@ public final class SchemaOptions {
       LoadedSchema found = request(() -> registry.preview(topic, choice));
       Codec whole = found.codec().readable();
       Codec codec = chosen == null ? whole : whole.message(chosen);
-      AtomicInteger registered = new AtomicInteger(content == null ? found.id() : -1);
-      String part = isKey ? "key" : "value";
+      AtomicInteger currentId = new AtomicInteger(found.id());
+      String mismatch =
+          "the %s does not match schema %s"
+              .formatted(isKey ? "key" : "value", content == null ? found.id() : schema);
       return new Part(
-          json -> {
-            // A schema that fits no record stays out of its subject, where it could be
-            // incompatible with its correction.
-            if (registered.get() < 0) {
-              var _ = encode(found.id(), codec, json, part);
-              registered.set(request(() -> registry.locate(topic, choice)).id());
-            }
-            return encode(registered.get(), codec, json, part);
-          },
+          json -> encode(currentId.get(), codec, json, isKey ? "the key" : "the value", mismatch),
+          content == null
+              ? () -> {}
+              : () -> currentId.set(request(() -> registry.locate(topic, choice)).id()),
           () -> ValueCodec.of(found.schema(), codec, Set.of()).type());
     } catch (InvalidPayloadException wrong) {
       throw CliException.usage(schema + ": " + wrong.getMessage());
@@ -233,17 +248,22 @@ public final class SchemaOptions {
     } catch (RegistryException failure) {
       throw new CliException(
           failure.code() == RegistryException.UNAVAILABLE ? ExitCode.UNREACHABLE : ExitCode.FAILURE,
-          String.valueOf(failure.getMessage()));
+          failure.getMessage()
+              + (failure.code() == RegistryException.INCOMPATIBLE
+                  ? "\n"
+                        + "Change the schema, or use another topic. If no record has the earlier"
+                        + " versions, you can also remove them with 'bin/milena schemas delete"
+                        + " SUBJECT'"
+                  : ""));
     }
   }
 
-  private static byte[] encode(int id, Codec codec, byte[] json, String part) {
+  private static byte[] encode(int id, Codec codec, byte[] json, String part, String mismatch) {
     try {
       return Envelope.write(id, codec, ByteBuffer.wrap(json));
     } catch (InvalidPayloadException wrong) {
-      StrictJson.require(json, "the " + part, 1); // Its error has no jargon of the parser.
-      throw CliException.usage(
-          "the %s does not match schema %d: %s".formatted(part, id, wrong.getMessage()));
+      StrictJson.require(json, part, 1); // Its error has no jargon of the parser.
+      throw CliException.usage(mismatch + ": " + wrong.getMessage());
     }
   }
 

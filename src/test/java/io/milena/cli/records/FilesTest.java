@@ -206,29 +206,34 @@ class FilesTest {
             + " message M { google.protobuf.Value v = 1; google.protobuf.Struct s = 2; }";
     produce(
         "--input csv --schema " + file(".proto", proto.getBytes(UTF_8)),
-        "v,s\n5,\"{\"\"a\"\":true}\"\n[1],\n007,\n");
+        "v,s\n5,\"{\"\"a\"\":true}\"\n[1],\n007,\n\"\",{}\n");
+    produce("-icsv --schema latest --decimal-separator ,", "v;s\n1,5;\n1.234;\n");
     assertThat(consume())
         .isEqualTo(
             """
             {"v":5.0,"s":{"a":true}}
             {"v":[1.0]}
             {"v":"007"}
+            {"v":"","s":{}}
+            {"v":1.5}
+            {"v":1234.0}
             """);
     assertThat(stream("&columns=v")).contains("\n5.0,", "\n[1.0],");
   }
 
   @Test
   void exportedCellThatMayBeTextOrNumberIsRejected() throws IOException {
-    Map<String, String> schemas =
-        Map.of(
-            ".proto",
-            "syntax = 'proto3'; import 'google/protobuf/struct.proto';"
-                + " message M { google.protobuf.Value v = 1; }",
-            ".json",
-            "{\"type\":\"object\",\"properties\":{\"v\":{\"type\":[\"string\",\"number\"]}}}");
-    for (var each : schemas.entrySet()) {
+    String object =
+        "{\"type\":\"object\",\"properties\":{\"%s\":{\"type\":[\"string\",\"number\"]}}}";
+    String proto =
+        "syntax = 'proto3'; import 'google/protobuf/struct.proto';"
+            + " message M { google.protobuf.Value v = 1; }";
+    for (String schema :
+        List.of(
+            file(".proto", proto.getBytes(UTF_8)),
+            file(".json", object.formatted("v").getBytes(UTF_8)),
+            file(".json", object.formatted("another").getBytes(UTF_8)))) {
       topic = newTopic();
-      String schema = file(each.getKey(), each.getValue().getBytes(UTF_8));
       produce("--schema " + schema, "{\"v\":\"five\"}\n{\"v\":\"5\"}\n");
       String export = file(".csv", consume("--csv-fields").getBytes(UTF_8));
       topic = newTopic();
@@ -242,10 +247,16 @@ class FilesTest {
   @Test
   void schemaThatFitsNoRecordCanBeCorrected() throws IOException {
     String wrong = file(".avsc", "\"int\"".getBytes(UTF_8));
-    String input = file(".txt", "\"text\"\n".getBytes(UTF_8));
-    assertThat(run("produce", topic, "--schema", wrong, input)).isEqualTo(ExitCode.USAGE);
-    produce("--schema " + file(".avsc", "\"string\"".getBytes(UTF_8)), "\"text\"\n");
+    String right = file(".avsc", "\"string\"".getBytes(UTF_8));
+    String input = file(".txt", "1:\"text\"\n".getBytes(UTF_8));
+    String[] attempt = {"produce", topic, "-K:", "--key-schema", wrong, "--schema", wrong, input};
+    assertThat(run(attempt)).isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("the value does not match schema " + wrong);
+
+    produce("-K: --key-schema %1$s --schema %1$s".formatted(right), "\"1\":\"text\"\n");
     assertThat(consume()).isEqualTo("\"text\"\n");
+    assertThat(run(attempt)).isEqualTo(ExitCode.FAILURE);
+    assertThat(err.toString()).contains("incompatible", "schemas delete");
   }
 
   @Test
