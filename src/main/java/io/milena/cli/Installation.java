@@ -25,9 +25,11 @@ public record Installation(Path home) {
 
   /** Returns the jar or directory that contains Milena's classes. */
   public static Path classes() {
-    return Path.of(
-        URI.create(
-            Installation.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+    // A class from a startup cache has no code source if the installation has been moved or copied.
+    String file = "/io/milena/cli/Installation.class";
+    String url = String.valueOf(Installation.class.getResource(file));
+    String root = url.substring(0, url.length() - file.length());
+    return Path.of(URI.create(root.replaceFirst("^jar:(.*)!$", "$1")));
   }
 
   /**
