@@ -204,9 +204,19 @@ public final class DataDirectory {
                 .filter(node ->
                     ProcessOwnership.areOwnedBy(
                         caller, process, node.directory, node.clientPropertiesFile()))
-                .filter(node -> node.servesAt(local, process)))
+                .filter(node -> node.servesAt(local, process) && sharesNetwork(process)))
         .map(DataDirectory::clientPropertiesFile)
         .findFirst();
+  }
+
+  /** In another network namespace, such as a container's, the same address is another node's. */
+  private static boolean sharesNetwork(ProcessHandle process) {
+    try {
+      return Files.readSymbolicLink(Path.of("/proc/self/ns/net"))
+          .equals(Files.readSymbolicLink(Path.of("/proc/" + process.pid() + "/ns/net")));
+    } catch (IOException _) {
+      return true; // Only Linux has such namespaces.
+    }
   }
 
   private Path clientPropertiesFile() {

@@ -1,6 +1,7 @@
 package io.milena.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,13 +31,19 @@ class LocalCredentialsTest {
 
   @BeforeEach
   void start() throws Exception {
-    process =
-        new ProcessBuilder(
-                "sh", "-c", "echo; read end", "io.milena.node.Main", "--data", data.toString())
-            .start();
-    assertThat(process.getInputStream().read()).isEqualTo('\n'); // the process has started
-    listenAt("127.0.0.1:9");
+    assertThat(startUnder()).isTrue();
     login = Files.createFile(data.resolve(ImplicitClientSettings.FILE_NAME));
+  }
+
+  /** Returns whether the process has started. */
+  private boolean startUnder(String... prefix) throws Exception {
+    ProcessBuilder builder = new ProcessBuilder(prefix);
+    List<String> node = List.of("io.milena.node.Main", "--data", data.toString());
+    builder.command().addAll(List.of("sh", "-c", "echo; read end"));
+    builder.command().addAll(node);
+    process = builder.start();
+    listenAt("127.0.0.1:9");
+    return process.getInputStream().read() == '\n';
   }
 
   private void listenAt(String address) throws Exception {
@@ -56,6 +64,15 @@ class LocalCredentialsTest {
     assertThat(DataDirectory.clientPropertiesFor(ADDRESS, ProcessOwnership.caller()))
         .contains(login);
     assertThat(DataDirectory.clientPropertiesFor(ADDRESS, another)).isEmpty();
+  }
+
+  @Test
+  @Tag("extended") // The gate does not require the permission to create namespaces.
+  void ignoresNodeInAnotherNetworkNamespace() throws Exception {
+    process.destroyForcibly().waitFor();
+    assumeTrue(startUnder("unshare", "--net"), "this needs root");
+
+    assertThat(DataDirectory.clientPropertiesFor(ADDRESS, ProcessOwnership.caller())).isEmpty();
   }
 
   @Test
