@@ -7,6 +7,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.ConfigException;
@@ -89,7 +90,8 @@ public final class Failures {
       case TransactionalIdNotFoundException _ -> ExitCode.NOT_FOUND;
       case ResourceNotFoundException _ -> ExitCode.NOT_FOUND;
       case NoSuchFileException _ -> ExitCode.NOT_FOUND;
-      case AuthorizationException _ -> ExitCode.FAILURE; // extends InvalidConfigurationException
+      // These extend InvalidConfigurationException.
+      case AuthorizationException _, InvalidRecordException _ -> ExitCode.FAILURE;
       case TopicExistsException _ -> ExitCode.CONFLICT;
       case GroupNotEmptyException _ -> ExitCode.CONFLICT;
       case GroupSubscribedToTopicException _ -> ExitCode.CONFLICT;

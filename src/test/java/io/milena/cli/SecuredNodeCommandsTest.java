@@ -102,7 +102,7 @@ class SecuredNodeCommandsTest {
         ExitCode.OK,
         "topics create orders --partitions 1 --config milena.value.payload.validation=true"
             + ofNode());
-    assertThat(run(ExitCode.USAGE, "produce orders " + lines + ofNode()))
+    assertThat(run(ExitCode.FAILURE, "produce orders " + lines + ofNode()))
         .contains("has no schema ID");
     assertThat(
             run(
