@@ -251,9 +251,9 @@ public final class SchemaOptions {
           failure.getMessage()
               + (failure.code() == RegistryException.INCOMPATIBLE
                   ? "\n"
-                        + "Change the schema, or use another topic. If no record has the earlier"
-                        + " versions, you can also remove them with 'bin/milena schemas delete"
-                        + " SUBJECT'"
+                      + "Change the schema, or use another topic. If no record has the earlier"
+                      + " versions, you can also remove them with 'bin/milena schemas delete"
+                      + " SUBJECT'"
                   : ""));
     }
   }
