@@ -8,6 +8,7 @@ import io.milena.upgrade.UpgradeLoad;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -141,8 +142,9 @@ class RollingUpgradeIT {
   private static PageCommands moveTo(
       ReleaseArchive release, Hosts hosts, UpgradeLoad load, String name) throws Exception {
     PageCommands page = pageFor(release);
-    List.of("tar", "prepare").forEach(page::skip); // See prepare().
-    List<String> steps = Stream.of("stop", "ln", "start", "/health/ready").map(page::next).toList();
+    List<String> steps = new ArrayList<>(List.of(page.next("tar")));
+    page.skip("prepare"); // Unpacking the archive again keeps the cache of prepare() valid.
+    Stream.of("stop", "ln", "start", "/health/ready").map(page::next).forEach(steps::add);
     for (Host host : hosts.all()) {
       host.run("cp /var/log/milena.log '/var/log/before %s.log'".formatted(name));
       for (String step : steps) {
