@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import io.milena.common.notation.Excerpts;
+import io.milena.common.notation.FieldExport;
 import io.milena.common.notation.InputException;
 import io.milena.common.notation.StrictJson;
 import io.milena.schema.data.DataType;
@@ -89,13 +90,46 @@ record CellTypes(
     };
   }
 
-  /** Returns whether an export writes this cell both for a string and for another JSON value. */
-  static boolean hasTwoExportedForms(String cell, DataType type) {
-    boolean holdsBoth =
-        type.shape() instanceof Shape.Union union
-            ? isText(type) && union.fields().stream().anyMatch(each -> !isQuoted(each.type()))
-            : type.shape() == Shape.Primitive.ANY;
-    return holdsBoth && isJson(cell.strip());
+  /**
+   * Like {@link #json}, for a cell of a {@link FieldExport}.
+   *
+   * @param type the values that the field can hold
+   * @param mark the cell's entry in {@link FieldExport#TYPES}: empty if it has none, and null if
+   *     the export lacks that column
+   */
+  @Nullable JsonNode exported(
+      @Nullable String cell, Field field, DataType type, @Nullable String mark) {
+    if (cell == null || cell.isEmpty()) {
+      return switch (mark) {
+        case null -> json(cell, field);
+        case FieldExport.NULL -> NullNode.instance;
+        case FieldExport.STRING -> json("", field);
+        default -> null;
+      };
+    }
+    if (!holdsTextAndOtherValues(type) || cell.equals(nullMarker)) {
+      return json(cell, field);
+    }
+    if (FieldExport.STRING.equals(mark) || !FieldExport.resemblesJson(cell)) {
+      return TextNode.valueOf(cell);
+    }
+    if (mark == null) {
+      throw new InputException(
+          "%s may have been text or another value, because the file has no column %s: export with --csv-fields, or give the field one type with --schema"
+              .formatted(Excerpts.quote(cell), FieldExport.TYPES));
+    }
+    String text = cell.strip();
+    return switch (text.charAt(0)) {
+      case 't', 'T', 'f', 'F' -> bool(text);
+      case '[', '{', '"', 'n' -> checked(text);
+      default -> number(text, false);
+    };
+  }
+
+  private static boolean holdsTextAndOtherValues(DataType type) {
+    return type.shape() instanceof Shape.Union union
+        ? isText(type) && union.fields().stream().anyMatch(each -> !isQuoted(each.type()))
+        : type.shape() == Shape.Primitive.ANY;
   }
 
   private static boolean isQuoted(DataType type) {
@@ -173,8 +207,7 @@ record CellTypes(
    */
   private static JsonNode nested(String text) {
     try {
-      StrictJson.require(Utils.utf8(text), "the cell", 1);
-      return raw(text);
+      return checked(text);
     } catch (InputException notJson) {
       if (text.startsWith("{") || text.startsWith("[")) {
         throw notJson;
@@ -195,11 +228,16 @@ record CellTypes(
 
   private static boolean isJson(String text) {
     try {
-      StrictJson.require(Utils.utf8(text), "the cell", 1);
+      var _ = checked(text);
       return true;
     } catch (InputException _) {
       return false;
     }
+  }
+
+  private static JsonNode checked(String json) {
+    StrictJson.require(Utils.utf8(json), "the cell", 1);
+    return raw(json);
   }
 
   private static JsonNode raw(String json) {

@@ -21,6 +21,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessMode;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -189,12 +191,14 @@ public final class ProduceCommand implements Callable<Integer> {
       // If the command is interrupted, send the records that it has already read.
       Thread flush = new Thread(producer::flush, "flush");
       Runtime.getRuntime().addShutdownHook(flush);
+      checkFiles();
+      // An invalid schema must not leave a new topic behind.
+      SchemaOptions.Encoder encoder = schemas.encoder(connection, topic);
       boolean isNew = !isQuiet && WritablePartitions.isMissing(connection, topic);
       WritablePartitions.require(producer.client(), connection, topic, partition, output::warning);
       if (isNew) {
         output.note("created the topic '%s', which did not exist".formatted(topic));
       }
-      SchemaOptions.Encoder encoder = schemas.encoder(connection, topic);
       warnAboutForm();
       for (int i = 0; i < files.size(); i++) {
         String file = files.get(i);
@@ -245,6 +249,15 @@ public final class ProduceCommand implements Callable<Integer> {
       throw CliException.usage(
           "--key-column requires --input csv, or --input documents and a single field, and cannot"
               + " be combined with --key");
+    }
+  }
+
+  /** A mistyped name must not stop the command after it has sent the other files. */
+  private void checkFiles() throws IOException {
+    for (String file : files) {
+      if (!file.equals("-")) {
+        FileSystems.getDefault().provider().checkAccess(Path.of(file), AccessMode.READ);
+      }
     }
   }
 

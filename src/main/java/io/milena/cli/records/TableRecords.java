@@ -32,11 +32,22 @@ final class TableRecords {
    * A column and the field that it fills.
    *
    * @param parents the names of the structs that contain the field
-   * @param isUndeclared whether the schema allows the field without giving it a type
+   * @param isUndeclared whether no schema gives the field a type
    */
   private record Column(int index, List<String> parents, Field field, boolean isUndeclared) {
     Column(int index, List<String> parents, Field field) {
       this(index, parents, field, false);
+    }
+  }
+
+  /**
+   * The cells of a row.
+   *
+   * @param marks the content of {@link FieldExport#TYPES}, or null if there is no such column
+   */
+  private record Row(List<@Nullable String> cells, @Nullable ObjectNode marks) {
+    @Nullable String mark(String heading) {
+      return marks == null ? null : marks.path(heading).asText();
     }
   }
 
@@ -52,6 +63,7 @@ final class TableRecords {
   private final List<Column> keyColumns = new ArrayList<>();
   private final boolean isKeyAnObject;
   private final boolean isKeyJson;
+  private final boolean encodesKeys;
 
   /**
    * Maps the columns to the fields of the schemas, if there are any.
@@ -73,6 +85,7 @@ final class TableRecords {
     this.fixedKey = fixedKey;
     DataType keyType = encoder.keyType();
     this.isKeyJson = keyType != null;
+    this.encodesKeys = encoder.encodesKeys();
     this.isKeyAnObject = options.keyColumns.size() > 1 || (keyType != null && isRow(keyType));
     List<Integer> keys = options.keyColumns.stream().map(this::indexOf).toList();
     List<Integer> ignored = options.ignoredColumns.stream().map(this::indexOf).toList();
@@ -163,7 +176,7 @@ final class TableRecords {
     }
     if (!(parent.shape() instanceof Shape.Struct struct)) {
       return parent.shape() == Shape.Primitive.ANY
-          ? new Column(index, parents, new Field(name, TEXT))
+          ? new Column(index, parents, new Field(name, TEXT), true)
           : null;
     }
     Field field = field(struct, name);
@@ -204,25 +217,34 @@ final class TableRecords {
   }
 
   /** Returns the record of a row that has a cell for each heading. */
-  ProducerRecord<byte[], byte[]> read(List<@Nullable String> row) {
+  ProducerRecord<byte[], byte[]> read(List<@Nullable String> cells) {
     if (!isExport) {
+      Row row = new Row(cells, null);
       return destination.of(key(row), json(object(valueColumns, row)));
     }
-    CsvRecord.requireCommitted(Objects.toString(cell(row, FieldExport.TRANSACTION), ""));
-    String exportedKey = cell(row, FieldExport.KEY);
-    byte[] key =
-        fixedKey != null || !keyColumns.isEmpty() || exportedKey == null
-            ? key(row)
-            : Utils.utf8(exportedKey);
-    String other = cell(row, FieldExport.OTHER);
+    CsvRecord.requireCommitted(Objects.toString(cell(cells, FieldExport.TRANSACTION), ""));
+    Row row = new Row(cells, headings.contains(FieldExport.TYPES) ? marks(cells) : null);
+    byte[] key = fixedKey != null || !keyColumns.isEmpty() ? key(row) : exportedKey(row);
+    String other = cell(cells, FieldExport.OTHER);
     if ("null".equals(other)) {
       return destination.of(key, null);
     }
     ObjectNode value = object(valueColumns, row);
-    return destination.of(key, json(other == null ? value : value.setAll(otherFields(other))));
+    if (other != null) {
+      String problem = "the exported value had no fields";
+      value.setAll(fields(other, problem + ": to copy such records, use 'consume --csv --stored'"));
+    }
+    return destination.of(key, json(value));
   }
 
-  private static ObjectNode otherFields(String cell) {
+  private ObjectNode marks(List<@Nullable String> cells) {
+    return fields(
+        Objects.requireNonNullElse(cell(cells, FieldExport.TYPES), "{}"),
+        "the cell %s is not a JSON object: restore it from the export"
+            .formatted(FieldExport.TYPES));
+  }
+
+  private static ObjectNode fields(String cell, String problem) {
     try {
       if (JsonPayload.tree(cell) instanceof ObjectNode fields) {
         return fields;
@@ -230,11 +252,18 @@ final class TableRecords {
     } catch (InvalidPayloadException _) {
       // Reported below.
     }
-    throw new InputException(
-        "the exported value had no fields: to copy such records, use 'consume --csv --stored'");
+    throw new InputException(problem);
   }
 
-  private byte @Nullable [] key(List<@Nullable String> row) {
+  private byte @Nullable [] exportedKey(Row row) {
+    String text = cell(row.cells(), FieldExport.KEY);
+    String format = Objects.toString(row.mark(FieldExport.KEY), "");
+    return text == null && !format.equals(FieldExport.STRING)
+        ? null
+        : Utils.toArray(CsvRecord.restored("key", Objects.toString(text, ""), format, encodesKeys));
+  }
+
+  private byte @Nullable [] key(Row row) {
     if (keyColumns.isEmpty()) {
       return fixedKey;
     }
@@ -247,7 +276,7 @@ final class TableRecords {
         : isKeyJson || !key.isTextual() ? json(key) : Utils.utf8(key.asText());
   }
 
-  private ObjectNode object(List<Column> columns, List<@Nullable String> row) {
+  private ObjectNode object(List<Column> columns, Row row) {
     ObjectNode object = JsonNodeFactory.instance.objectNode();
     for (Column column : columns) {
       JsonNode value = value(column, row);
@@ -262,20 +291,17 @@ final class TableRecords {
     return object;
   }
 
-  private @Nullable JsonNode value(Column column, List<@Nullable String> row) {
+  private @Nullable JsonNode value(Column column, Row row) {
+    String heading = headings.get(column.index());
     try {
-      String cell = cell(row, column.index());
+      String cell = cell(row.cells(), column.index());
       DataType type = column.isUndeclared() ? DataType.ANY : column.field().type();
-      if (isExport && cell != null && CellTypes.hasTwoExportedForms(cell, type)) {
-        throw new InputException(
-            "%s may have been text or another value, because an export of fields has no types: to copy such records, use 'consume --csv --stored'"
-                .formatted(Excerpts.quote(cell)));
-      }
-      return types.json(cell, column.field());
+      return isExport
+          ? types.exported(cell, column.field(), type, row.mark(heading))
+          : types.json(cell, column.field());
     } catch (InputException invalid) {
       throw new InputException(
-          "column %s: %s"
-              .formatted(Excerpts.quote(headings.get(column.index())), invalid.getMessage()));
+          "column %s: %s".formatted(Excerpts.quote(heading), invalid.getMessage()));
     }
   }
 

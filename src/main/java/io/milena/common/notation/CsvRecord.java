@@ -242,6 +242,18 @@ public record CsvRecord(
       }
       return null;
     }
+    return restored(name, text, format, keepsText);
+  }
+
+  /**
+   * Returns the bytes of an exported cell.
+   *
+   * @param name {@code key} or {@code value}
+   * @param format the name of the format that produced the text, or empty for plain text
+   * @param keepsText whether the caller encodes the text, and does not want the stored bytes
+   * @throws InputException if the text does not determine the bytes
+   */
+  public static ByteBuffer restored(String name, String text, String format, boolean keepsText) {
     if (keepsText || format.isEmpty()) {
       return ByteBuffer.wrap(Utils.utf8(text));
     }

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +23,27 @@ import org.jspecify.annotations.Nullable;
  * <p>Unless the reader has chosen the fields, they are those of the records in the first piece, so
  * that memory does not grow with the export. The last column, {@link #OTHER}, then has all that
  * those columns cannot hold: an object with further fields, a value that is no JSON object, or
- * {@code null} for a tombstone.
+ * {@code null} for a tombstone. The column {@link #TYPES} before it makes the fields reversible.
  */
 public final class FieldExport implements CsvExport {
 
   public static final String KEY = "_key";
   public static final String TRANSACTION = "_transaction";
   public static final String OTHER = "_other";
+
+  /**
+   * The column with the types that do not show in the cells, as a JSON object by heading: {@link
+   * #NULL} for a null field, {@link #STRING} for text that is empty or {@link #resemblesJson}, and
+   * the format of a key that is empty or not text.
+   */
+  public static final String TYPES = "_types";
+
+  public static final String NULL = "null";
+  public static final String STRING = "string";
+
+  private static final Pattern JSON_LOOKALIKE =
+      Pattern.compile(
+          "\\s*+(?:[\\[{\"]|(?:null|(?i:true|false)|[-+]?[\\d.,]++(?:[eE][-+]?\\d++)?)\\s*+\\z)");
 
   /** The columns that follow the fields in every export. */
   public static final List<String> ORIGIN =
@@ -68,7 +83,15 @@ public final class FieldExport implements CsvExport {
 
   /** Returns whether a heading is one of those that the export adds to the fields. */
   public static boolean isReserved(String heading) {
-    return ORIGIN.contains(heading) || heading.equals(TRANSACTION) || heading.equals(OTHER);
+    return ORIGIN.contains(heading) || List.of(TRANSACTION, TYPES, OTHER).contains(heading);
+  }
+
+  /**
+   * Returns whether a cell can be the export of a value other than text, even after a spreadsheet
+   * has saved it as {@code TRUE} or {@code 1,5}.
+   */
+  public static boolean resemblesJson(String cell) {
+    return JSON_LOOKALIKE.matcher(cell).lookingAt();
   }
 
   @Override
@@ -127,7 +150,7 @@ public final class FieldExport implements CsvExport {
       headings.add(TRANSACTION);
     }
     if (chosen.isEmpty()) {
-      headings.add(OTHER);
+      headings.addAll(List.of(TYPES, OTHER));
     }
     text.append(Spreadsheet.BYTE_ORDER_MARK).append(Spreadsheet.FIELDS.row(headings));
     hasHeadings = true;
@@ -137,14 +160,24 @@ public final class FieldExport implements CsvExport {
     CsvRecord.Cell value = record.value();
     List<@Nullable String> cells = new ArrayList<>();
     Map<String, ByteBuffer> fields = chosen.isEmpty() ? fields(value) : null;
+    Map<String, String> types = new LinkedHashMap<>();
     for (String name : columns.keySet()) {
-      cells.add(fields == null ? null : cell(fields.remove(name)));
+      ByteBuffer json = fields == null ? null : fields.remove(name);
+      String cell = cell(json);
+      cells.add(cell);
+      if (json != null && (cell == null || hidesString(json, cell))) {
+        types.put(name, cell == null ? NULL : STRING);
+      }
     }
     if (!chosen.isEmpty()) {
       ByteBuffer json = ByteBuffer.wrap(Utils.utf8(value.text()));
       chosen.forEach(field -> cells.add(cell(field.find(json))));
     }
-    cells.add(record.key().isNull() ? null : record.key().text());
+    CsvRecord.Cell key = record.key();
+    cells.add(key.isNull() ? null : key.text());
+    if (!key.isNull() && (key.text().isEmpty() || !key.format().equals(STRING))) {
+      types.put(KEY, key.format());
+    }
     cells.add(record.partition().topic());
     cells.add(Integer.toString(record.partition().partition()));
     cells.add(Long.toString(record.offset()));
@@ -153,9 +186,17 @@ public final class FieldExport implements CsvExport {
       cells.add(record.transaction());
     }
     if (chosen.isEmpty()) {
+      cells.add(object(types, JsonGenerator::writeString));
       cells.add(value.isNull() ? "null" : fields == null ? value.text() : other(fields));
     }
     text.append(Spreadsheet.FIELDS.row(cells));
+  }
+
+  /** A string that keeps its quotes because of an unpaired surrogate is still JSON. */
+  private static boolean hidesString(ByteBuffer json, String cell) {
+    return json.get(json.position()) == '"'
+        && (cell.isEmpty() || resemblesJson(cell))
+        && !cell.equals(Utils.utf8(json));
   }
 
   /** Returns the JSON of each field, or null if the value is not an object with distinct names. */
@@ -197,16 +238,25 @@ public final class FieldExport implements CsvExport {
   }
 
   private @Nullable String other(Map<String, ByteBuffer> fields) {
+    fields.keySet().forEach(lateFields);
+    return object(fields, (json, value) -> json.writeRawValue(Utils.utf8(value)));
+  }
+
+  private interface ValueWriter<V> {
+    void write(JsonGenerator json, V value) throws IOException;
+  }
+
+  /** Returns a JSON object, or null instead of an empty one. */
+  private static <V> @Nullable String object(Map<String, V> fields, ValueWriter<V> values) {
     if (fields.isEmpty()) {
       return null;
     }
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JsonGenerator json = StrictJson.generator(bytes)) {
       json.writeStartObject();
-      for (Map.Entry<String, ByteBuffer> field : fields.entrySet()) {
-        lateFields.accept(field.getKey());
+      for (Map.Entry<String, V> field : fields.entrySet()) {
         json.writeFieldName(field.getKey());
-        json.writeRawValue(Utils.utf8(field.getValue()));
+        values.write(json, field.getValue());
       }
       json.writeEndObject();
     } catch (IOException impossible) {

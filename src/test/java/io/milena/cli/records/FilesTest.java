@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.milena.cli.ExitCode;
 import io.milena.node.TestNode;
 import io.milena.node.cli.Main;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -152,9 +154,9 @@ class FilesTest {
     assertThat(export.replaceAll(topic + ",0,(\\d),[^,]+", "@$1"))
         .isEqualTo(
             """
-            \ufeffid,zip,total,day,paid,_key,_topic,_partition,_offset,_timestamp,_other\r
-            7,'01234,1234.50,2026-01-31,true,a,@0,\r
-            '9007199254740993,'=1+1,-3.00,,false,b,@1,\r
+            \ufeffid,zip,total,day,paid,_key,_topic,_partition,_offset,_timestamp,_types,_other\r
+            7,'01234,1234.50,2026-01-31,true,a,@0,"{""zip"":""string""}",\r
+            '9007199254740993,'=1+1,-3.00,,false,b,@1,"{""day"":""null""}",\r
             """);
 
     topic = newTopic();
@@ -222,7 +224,7 @@ class FilesTest {
   }
 
   @Test
-  void exportedCellThatMayBeTextOrNumberIsRejected() throws IOException {
+  void exportedCellThatMayBeTextOrNumberNeedsItsType() throws IOException {
     String object =
         "{\"type\":\"object\",\"properties\":{\"%s\":{\"type\":[\"string\",\"number\"]}}}";
     String proto =
@@ -235,13 +237,69 @@ class FilesTest {
             file(".json", object.formatted("another").getBytes(UTF_8)))) {
       topic = newTopic();
       produce("--schema " + schema, "{\"v\":\"five\"}\n{\"v\":\"5\"}\n");
-      String export = file(".csv", consume("--csv-fields").getBytes(UTF_8));
+      String typed = consume("--csv-fields");
+      String untyped = file(".csv", consume("--columns", "v").getBytes(UTF_8));
       topic = newTopic();
-      assertThat(run("produce", topic, "-icsv", "--schema", schema, export))
+      assertThat(run("produce", topic, "-icsv", "--schema", schema, untyped))
           .isEqualTo(ExitCode.USAGE);
-      assertThat(err.toString()).contains("line 3", "may have been text", "--csv --stored");
-      assertThat(consume()).isEqualTo("{\"v\":\"five\"}\n");
+      assertThat(err.toString()).contains("line 3", "may have been text", "--csv-fields");
+      produce("-icsv --schema " + schema, typed);
+      assertThat(consume()).isEqualTo("{\"v\":\"five\"}\n".repeat(2) + "{\"v\":\"5\"}\n");
     }
+  }
+
+  @Test
+  void everyPairOfValuesReturnsFromAnExportWithoutASchema() throws Exception {
+    List<String> json =
+        List.of(
+            "null true false 0 -0 1.50 -1e-7 1E5 9007199254740993 [] [null] {} {\"a\":\"5\"}"
+                .split(" "));
+    List<String> texts =
+        List.of("|x| |'|=1|007|'007|TRUE|NULL|1,5|1.2.3| 5 |[x|\"q\"|a\nb;c,d|é".split("\\|"));
+    List<String> values = new ArrayList<>(json);
+    Stream.concat(json.stream(), texts.stream())
+        .forEach(text -> values.add(TextNode.valueOf(text).toString()));
+    StringBuilder lines = new StringBuilder();
+    for (String a : values) {
+      values.forEach(b -> lines.append("{\"a\":%s,\"b\":%s}\n".formatted(a, b)));
+      lines.append("{\"a\":%1$s}\n{\"b\":%1$s}\n{}\n".formatted(a));
+    }
+    produce("-i text", lines.toString());
+    // Spreadsheets save empty text without its quotes.
+    String saved = consume("--csv-fields").replaceAll("(?m)(?<=^|,)\"\"(?=,)", "");
+
+    for (String export : List.of(consume("--csv-fields"), stream("&columns=*"), saved)) {
+      topic = newTopic();
+      produce("-icsv", export);
+      assertThat(consume()).isEqualTo(lines.toString());
+    }
+  }
+
+  @Test
+  void exportThatASpreadsheetHasSavedKeepsItsTypesAndKeys() throws IOException {
+    String export =
+        """
+        n;ok;zip;_key;_topic;_partition;_offset;_timestamp;_types;_other
+        1,5;TRUE;12345;7;t;0;0;;"{""zip"":""string"",""_key"":""int""}";
+        ;;;;t;0;1;;"{""n"":""null"",""_key"":""string""}";
+        """;
+    assertThat(run("produce", topic, "-icsv", file(".csv", export.getBytes(UTF_8))))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("line 2", "--decimal-separator");
+
+    produce("-icsv --decimal-separator ,", export);
+    assertThat(consume("--key-deserializer", "hex", "--format", "%K %k %s\\n"))
+        .isEqualTo("4 00000007 {\"n\":1.5,\"ok\":true,\"zip\":\"12345\"}\n0  {\"n\":null}\n");
+    assertThat(consume("--csv-fields"))
+        .contains("\"\"_key\"\":\"\"int\"\"", "\"\"_key\"\":\"\"string\"\"");
+  }
+
+  @Test
+  void invalidSchemaOrMissingFileCreatesNoTopic() throws IOException {
+    String broken = file(".avsc", "{".getBytes(UTF_8));
+    assertThat(run("produce", topic, "--schema", broken, broken)).isEqualTo(ExitCode.FAILURE);
+    assertThat(run("produce", topic, broken, broken + ".missing")).isEqualTo(ExitCode.NOT_FOUND);
+    assertThat(run("topics", "describe", topic)).isEqualTo(ExitCode.NOT_FOUND);
   }
 
   @Test
@@ -403,7 +461,7 @@ class FilesTest {
         .isEqualTo(
             "\ufeffa,c,"
                 + origin
-                + ",_other\r\n\"{\"\"b\"\":\"\"@x\"\"}\",1.50,k,@,,\r\n,,k,@,,plain\r\n");
+                + ",_types,_other\r\n\"{\"\"b\"\":\"\"@x\"\"}\",1.50,k,@,,,\r\n,,k,@,,,plain\r\n");
   }
 
   @Test

@@ -22,15 +22,15 @@ class FieldExportTest {
     assertThat(export.take())
         .isEqualTo(
             """
-            \ufeff'=a,b,_key,_topic,_partition,_offset,_timestamp,_other\r
-            "",,,t,0,1,,\r
-            ,,,t,0,1,,"{""_key"":1}"\r
+            \ufeff'=a,b,_key,_topic,_partition,_offset,_timestamp,_types,_other\r
+            "",,,t,0,1,,"{""=a"":""string""}",\r
+            ,,,t,0,1,,"{""b"":""null""}","{""_key"":1}"\r
             """);
     export.add(record("{\"c\":1.50,\"b\":2}"));
     export.add(record(null));
     export.add(record("[1]"));
     assertThat(export.take())
-        .isEqualTo(",2,,t,0,1,,\"{\"\"c\"\":1.50}\"\r\n,,,t,0,1,,null\r\n,,,t,0,1,,[1]\r\n");
+        .isEqualTo(",2,,t,0,1,,,\"{\"\"c\"\":1.50}\"\r\n,,,t,0,1,,,null\r\n,,,t,0,1,,,[1]\r\n");
     assertThat(late).containsExactly("_key", "c");
   }
 
