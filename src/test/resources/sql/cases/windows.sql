@@ -51,11 +51,13 @@ SELECT WINDOWSTART, WINDOWEND, COLLECT_LIST(page) FROM wn_clicks WINDOW HOPPING 
 < [0,10000,["a","b","d","late"]]
 < [5000,15000,["b","d","late"]]
 
--- A session ends at its last record. A record that extends or merges sessions deletes their old rows, which only a table shows.
+-- A session ends at its last record. A record that extends or merges sessions deletes their old rows.
 SELECT who, WINDOWSTART, WINDOWEND, COUNT(*), COLLECT_LIST(page) FROM wn_clicks WINDOW SESSION (4 SECONDS)
   WHERE who <> 'bo' GROUP BY who EMIT CHANGES;
 < ["ana",1000,1000,1,["a"]]
 < ["ana",9000,9000,1,["b"]]
+< -["ana",1000,1000,null,null]
+< -["ana",9000,9000,null,null]
 < ["ana",1000,9000,3,["a","b","d"]]
 < ["ana",1000,9000,4,["a","b","d","late"]]
 < ["cy",60000,60000,1,["f"]]

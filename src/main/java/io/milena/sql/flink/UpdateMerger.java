@@ -33,13 +33,7 @@ final class UpdateMerger extends AbstractStreamOperator<RowData>
 
   @Override
   public void open() {
-    buffer = new UpdateBuffer<>(buffering.policy(), this::copy, this::emit);
-  }
-
-  private void emit(StreamRecord<RowData> change) {
-    if (!buffering.omitsDeletions() || !isRetraction(change.getValue())) {
-      output.collect(change);
-    }
+    buffer = new UpdateBuffer<>(buffering.policy(), this::copy, output::collect);
   }
 
   @Override

@@ -59,24 +59,16 @@ public record Translation(
   /**
    * The changes of an updating query that are held back, and the period after which they are
    * emitted.
-   *
-   * @param omitsDeletions whether only upserts are emitted
    */
-  public record Buffering(UpdateBuffer.Policy policy, long periodMs, boolean omitsDeletions)
-      implements Serializable {
+  public record Buffering(UpdateBuffer.Policy policy, long periodMs) implements Serializable {
     private static final long BRIEF_MS = 50;
 
     /** Emits each update. */
-    public static final Buffering NONE =
-        new Buffering(UpdateBuffer.Policy.RETRACTION, BRIEF_MS, false);
-
-    /** Emits each update, but no deletion. */
-    public static final Buffering UPSERTS =
-        new Buffering(UpdateBuffer.Policy.RETRACTION, BRIEF_MS, true);
+    public static final Buffering NONE = new Buffering(UpdateBuffer.Policy.RETRACTION, BRIEF_MS);
 
     /** Hides the transient rows of an outer join of two tables. */
     public static final Buffering OUTER_JOIN =
-        new Buffering(UpdateBuffer.Policy.REPLACEMENTS, BRIEF_MS, false);
+        new Buffering(UpdateBuffer.Policy.REPLACEMENTS, BRIEF_MS);
   }
 
   /** Returns whether this is a pull query, which reads a table from memory. */
@@ -86,8 +78,7 @@ public record Translation(
 
   /** Returns this query with a cache that emits the last update of each key once per period. */
   public Translation withCache(long periodMs) {
-    Buffering cache =
-        new Buffering(UpdateBuffer.Policy.ALL, periodMs, output.buffering.omitsDeletions);
+    Buffering cache = new Buffering(UpdateBuffer.Policy.ALL, periodMs);
     Output cached =
         new Output(
             output.columns,

@@ -11,7 +11,6 @@ import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimestampColumn;
-import io.milena.sql.model.Window;
 import io.milena.sql.plan.ChangeTime;
 import io.milena.sql.plan.Mode;
 import io.milena.sql.plan.PlanVersion;
@@ -102,15 +101,9 @@ public final class Translator {
     }
     List<Column> columns =
         items.stream().map(i -> Column.value(i.name(), i.term().type())).toList();
-    // As in ksqlDB, a client is not notified that a session has been replaced by a longer one.
-    Query.WindowClause window = query.window();
-    Translation.Buffering buffering =
-        window != null && window.type() == Window.Type.SESSION
-            ? Translation.Buffering.UPSERTS
-            : plan.buffering();
     Translation.Output output =
         new Translation.Output(
-            columns, visible, updating, key, query.limit(), buffering, ChangeTime.OWN);
+            columns, visible, updating, key, query.limit(), plan.buffering(), ChangeTime.OWN);
     return plan.finish(
         sql(items.stream().map(Item::term).toList()), output, null, planned.direct());
   }
