@@ -99,11 +99,13 @@ record CellTypes(
    */
   @Nullable JsonNode exported(
       @Nullable String cell, Field field, DataType type, @Nullable String mark) {
+    if (FieldExport.STRING.equals(mark) && (cell == null || cell.isBlank())) {
+      return TextNode.valueOf(Objects.toString(cell, ""));
+    }
     if (cell == null || cell.isEmpty()) {
       return switch (mark) {
         case null -> json(cell, field);
         case FieldExport.NULL -> NullNode.instance;
-        case FieldExport.STRING -> json("", field);
         default -> null;
       };
     }
@@ -115,7 +117,7 @@ record CellTypes(
     }
     if (mark == null) {
       throw new InputException(
-          "%s may have been text or another value, because the file has no column %s: export with --csv-fields, or give the field one type with --schema"
+          "%s may have been text or another value, because the file has no column %s: keep that column of the export, or give the field one type with --schema"
               .formatted(Excerpts.quote(cell), FieldExport.TYPES));
     }
     String text = cell.strip();

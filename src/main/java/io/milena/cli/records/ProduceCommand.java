@@ -258,6 +258,10 @@ public final class ProduceCommand implements Callable<Integer> {
       if (!file.equals("-")) {
         FileSystems.getDefault().provider().checkAccess(Path.of(file), AccessMode.READ);
       }
+      if (fileOf(file).isDirectory()) {
+        throw CliException.usage(
+            "%s is a directory: name its files, as in %s/*".formatted(file, file));
+      }
     }
   }
 

@@ -54,6 +54,10 @@ final class TableRecords {
   /** The type of a column that no schema describes. */
   private static final DataType TEXT = DataType.of(Shape.Primitive.STRING).withOptional(true);
 
+  private static final String NO_FIELDS =
+      "the exported value had no fields: to copy such records, use all columns of 'consume"
+          + " --csv-fields'";
+
   private final List<String> headings;
   private final CellTypes types;
   private final Destination destination;
@@ -63,7 +67,7 @@ final class TableRecords {
   private final List<Column> keyColumns = new ArrayList<>();
   private final boolean isKeyAnObject;
   private final boolean isKeyJson;
-  private final boolean encodesKeys;
+  private final SchemaOptions.Encoder encoder;
 
   /**
    * Maps the columns to the fields of the schemas, if there are any.
@@ -77,7 +81,7 @@ final class TableRecords {
       SchemaOptions.Encoder encoder,
       Destination destination,
       byte @Nullable [] fixedKey) {
-    this.isExport = headings.containsAll(FieldExport.ORIGIN);
+    this.isExport = FieldExport.isExport(headings);
     this.headings =
         isExport ? headings.stream().map(Spreadsheet.FIELDS::unguard).toList() : headings;
     this.types = types;
@@ -85,7 +89,7 @@ final class TableRecords {
     this.fixedKey = fixedKey;
     DataType keyType = encoder.keyType();
     this.isKeyJson = keyType != null;
-    this.encodesKeys = encoder.encodesKeys();
+    this.encoder = encoder;
     this.isKeyAnObject = options.keyColumns.size() > 1 || (keyType != null && isRow(keyType));
     List<Integer> keys = options.keyColumns.stream().map(this::indexOf).toList();
     List<Integer> ignored = options.ignoredColumns.stream().map(this::indexOf).toList();
@@ -209,7 +213,7 @@ final class TableRecords {
     }
     throw new InputException(
         type.shape() instanceof Shape.Struct struct
-            ? "the schema has no field for the column %s, but only %s: rename it, or add --ignore-column. If these are not the headings, see --skip-lines and --columns"
+            ? "the schema has no field for the column %s, but only %s: rename it, add --ignore-column, or choose another Protobuf --message. If these are not the headings, see --skip-lines and --columns"
                 .formatted(
                     Excerpts.quote(heading),
                     Excerpts.list(struct.fields().stream().map(Field::name).toList()))
@@ -225,16 +229,33 @@ final class TableRecords {
     CsvRecord.requireCommitted(Objects.toString(cell(cells, FieldExport.TRANSACTION), ""));
     Row row = new Row(cells, headings.contains(FieldExport.TYPES) ? marks(cells) : null);
     byte[] key = fixedKey != null || !keyColumns.isEmpty() ? key(row) : exportedKey(row);
-    String other = cell(cells, FieldExport.OTHER);
-    if ("null".equals(other)) {
-      return destination.of(key, null);
+    return destination.of(key, exportedValue(row));
+  }
+
+  private byte @Nullable [] exportedValue(Row row) {
+    String other = cell(row.cells(), FieldExport.OTHER);
+    String format = Objects.toString(row.mark(FieldExport.OTHER), "");
+    if (format.isEmpty()) {
+      ObjectNode value = object(valueColumns, row);
+      return json(other == null ? value : value.setAll(fields(other, NO_FIELDS)));
     }
-    ObjectNode value = object(valueColumns, row);
-    if (other != null) {
-      String problem = "the exported value had no fields";
-      value.setAll(fields(other, problem + ": to copy such records, use 'consume --csv --stored'"));
+    if (valueColumns.stream().anyMatch(column -> isFilled(row.cells().get(column.index())))) {
+      throw new InputException(
+          "the row has fields, but its cell %s marks a value without any: clear the cells %s and %s"
+              .formatted(FieldExport.TYPES, FieldExport.TYPES, FieldExport.OTHER));
     }
-    return destination.of(key, json(value));
+    if (format.equals(FieldExport.NULL)) {
+      return null;
+    }
+    if (!headings.contains(FieldExport.OTHER)) {
+      throw new InputException(NO_FIELDS);
+    }
+    String text = Objects.toString(other, "");
+    return Utils.toArray(CsvRecord.restored("value", text, format, encoder.encodesValues()));
+  }
+
+  private static boolean isFilled(@Nullable String cell) {
+    return cell != null && !cell.isEmpty();
   }
 
   private ObjectNode marks(List<@Nullable String> cells) {
@@ -260,7 +281,8 @@ final class TableRecords {
     String format = Objects.toString(row.mark(FieldExport.KEY), "");
     return text == null && !format.equals(FieldExport.STRING)
         ? null
-        : Utils.toArray(CsvRecord.restored("key", Objects.toString(text, ""), format, encodesKeys));
+        : Utils.toArray(
+            CsvRecord.restored("key", Objects.toString(text, ""), format, encoder.encodesKeys()));
   }
 
   private byte @Nullable [] key(Row row) {

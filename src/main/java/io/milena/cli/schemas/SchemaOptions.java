@@ -213,7 +213,8 @@ public final class SchemaOptions {
         new SchemaChoice(
             isKey, null, isKey ? SubjectStrategy.TOPIC_NAME : strategy, content, id, -1, chosen);
     try {
-      LoadedSchema found = request(() -> registry.preview(topic, choice));
+      LoadedSchema found =
+          request(content == null ? null : schema, () -> registry.preview(topic, choice));
       Codec whole = found.codec().readable();
       Codec codec = chosen == null ? whole : whole.message(chosen);
       AtomicInteger currentId = new AtomicInteger(found.id());
@@ -224,7 +225,7 @@ public final class SchemaOptions {
           json -> encode(currentId.get(), codec, json, isKey ? "the key" : "the value", mismatch),
           content == null
               ? () -> {}
-              : () -> currentId.set(request(() -> registry.locate(topic, choice)).id()),
+              : () -> currentId.set(request(schema, () -> registry.locate(topic, choice)).id()),
           () -> ValueCodec.of(found.schema(), codec, Set.of()).type());
     } catch (InvalidPayloadException wrong) {
       throw CliException.usage(schema + ": " + wrong.getMessage());
@@ -242,13 +243,14 @@ public final class SchemaOptions {
     }
   }
 
-  private static <T> T request(Supplier<T> request) {
+  private static <T> T request(@Nullable String file, Supplier<T> request) {
     try {
       return request.get();
     } catch (RegistryException failure) {
       throw new CliException(
           failure.code() == RegistryException.UNAVAILABLE ? ExitCode.UNREACHABLE : ExitCode.FAILURE,
-          failure.getMessage()
+          (file == null ? "" : file + ": ")
+              + failure.getMessage()
               + (failure.code() == RegistryException.INCOMPATIBLE
                   ? "\n"
                       + "Change the schema, or use another topic. If no record has the earlier"
@@ -281,7 +283,8 @@ public final class SchemaOptions {
               -1,
               null);
       registered.add(
-          new SchemaReference(name, name, request(() -> registry.locate(topic, choice)).version()));
+          new SchemaReference(
+              name, name, request(name, () -> registry.locate(topic, choice)).version()));
     }
     return registered;
   }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Unless the reader has chosen the fields, they are those of the records in the first piece, so
  * that memory does not grow with the export. The last column, {@link #OTHER}, then has all that
  * those columns cannot hold: an object with further fields, a value that is no JSON object, or
- * {@code null} for a tombstone. The column {@link #TYPES} before it makes the fields reversible.
+ * {@code null} for a tombstone. The column {@link #TYPES} makes every export reversible.
  */
 public final class FieldExport implements CsvExport {
 
@@ -33,8 +33,9 @@ public final class FieldExport implements CsvExport {
 
   /**
    * The column with the types that do not show in the cells, as a JSON object by heading: {@link
-   * #NULL} for a null field, {@link #STRING} for text that is empty or {@link #resemblesJson}, and
-   * the format of a key that is empty or not text.
+   * #NULL} for a null field, {@link #STRING} for text that is blank or {@link #resemblesJson}, the
+   * format of a key that is empty or not text, and under {@link #OTHER} the format of a value that
+   * has no fields, which is {@link #NULL} for a tombstone.
    */
   public static final String TYPES = "_types";
 
@@ -43,7 +44,7 @@ public final class FieldExport implements CsvExport {
 
   private static final Pattern JSON_LOOKALIKE =
       Pattern.compile(
-          "\\s*+(?:[\\[{\"]|(?:null|(?i:true|false)|[-+]?[\\d.,]++(?:[eE][-+]?\\d++)?)\\s*+\\z)");
+          "\\s*+(?:[\\[{\"]|(?:null|(?i:true|false)|-?(?!0\\d)[\\d.,]++(?:[eE][-+]?\\d++)?)\\s*+\\z)");
 
   /** The columns that follow the fields in every export. */
   public static final List<String> ORIGIN =
@@ -79,6 +80,12 @@ public final class FieldExport implements CsvExport {
     if (!chosen.isEmpty()) {
       writeHeadings(chosen.stream().map(FieldCondition::path).toList());
     }
+  }
+
+  /** Returns whether a table is an export, from which its user may have removed some columns. */
+  public static boolean isExport(List<String> headings) {
+    return headings.contains(TYPES)
+        || headings.stream().filter(FieldExport::isReserved).count() > 2;
   }
 
   /** Returns whether a heading is one of those that the export adds to the fields. */
@@ -149,8 +156,9 @@ public final class FieldExport implements CsvExport {
     if (marksTransactions) {
       headings.add(TRANSACTION);
     }
+    headings.add(TYPES);
     if (chosen.isEmpty()) {
-      headings.addAll(List.of(TYPES, OTHER));
+      headings.add(OTHER);
     }
     text.append(Spreadsheet.BYTE_ORDER_MARK).append(Spreadsheet.FIELDS.row(headings));
     hasHeadings = true;
@@ -162,16 +170,14 @@ public final class FieldExport implements CsvExport {
     Map<String, ByteBuffer> fields = chosen.isEmpty() ? fields(value) : null;
     Map<String, String> types = new LinkedHashMap<>();
     for (String name : columns.keySet()) {
-      ByteBuffer json = fields == null ? null : fields.remove(name);
-      String cell = cell(json);
-      cells.add(cell);
-      if (json != null && (cell == null || hidesString(json, cell))) {
-        types.put(name, cell == null ? NULL : STRING);
-      }
+      cells.add(cell(name, fields == null ? null : fields.remove(name), types));
     }
     if (!chosen.isEmpty()) {
       ByteBuffer json = ByteBuffer.wrap(Utils.utf8(value.text()));
-      chosen.forEach(field -> cells.add(cell(field.find(json))));
+      chosen.forEach(field -> cells.add(cell(field.path(), field.find(json), types)));
+    }
+    if (chosen.isEmpty() ? fields == null : !value.text().stripLeading().startsWith("{")) {
+      types.put(OTHER, value.isNull() ? NULL : value.format());
     }
     CsvRecord.Cell key = record.key();
     cells.add(key.isNull() ? null : key.text());
@@ -185,8 +191,8 @@ public final class FieldExport implements CsvExport {
     if (marksTransactions) {
       cells.add(record.transaction());
     }
+    cells.add(object(types, JsonGenerator::writeString));
     if (chosen.isEmpty()) {
-      cells.add(object(types, JsonGenerator::writeString));
       cells.add(value.isNull() ? "null" : fields == null ? value.text() : other(fields));
     }
     text.append(Spreadsheet.FIELDS.row(cells));
@@ -195,7 +201,7 @@ public final class FieldExport implements CsvExport {
   /** A string that keeps its quotes because of an unpaired surrogate is still JSON. */
   private static boolean hidesString(ByteBuffer json, String cell) {
     return json.get(json.position()) == '"'
-        && (cell.isEmpty() || resemblesJson(cell))
+        && (cell.isBlank() || resemblesJson(cell))
         && !cell.equals(Utils.utf8(json));
   }
 
@@ -219,6 +225,16 @@ public final class FieldExport implements CsvExport {
     } catch (IOException | InputException _) {
       return null;
     }
+  }
+
+  /** Returns the cell of a field, and adds the field to the types if its cell hides its type. */
+  private static @Nullable String cell(
+      String heading, @Nullable ByteBuffer json, Map<String, String> types) {
+    String cell = cell(json);
+    if (json != null && (cell == null || hidesString(json, cell))) {
+      types.put(heading, cell == null ? NULL : STRING);
+    }
+    return cell;
   }
 
   /** Returns a string without its quotes, and other JSON as it is, with all its digits. */

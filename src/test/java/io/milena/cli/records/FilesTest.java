@@ -155,7 +155,7 @@ class FilesTest {
         .isEqualTo(
             """
             \ufeffid,zip,total,day,paid,_key,_topic,_partition,_offset,_timestamp,_types,_other\r
-            7,'01234,1234.50,2026-01-31,true,a,@0,"{""zip"":""string""}",\r
+            7,'01234,1234.50,2026-01-31,true,a,@0,,\r
             '9007199254740993,'=1+1,-3.00,,false,b,@1,"{""day"":""null""}",\r
             """);
 
@@ -238,11 +238,11 @@ class FilesTest {
       topic = newTopic();
       produce("--schema " + schema, "{\"v\":\"five\"}\n{\"v\":\"5\"}\n");
       String typed = consume("--csv-fields");
-      String untyped = file(".csv", consume("--columns", "v").getBytes(UTF_8));
+      String untyped = file(".csv", without(typed, "_types").getBytes(UTF_8));
       topic = newTopic();
       assertThat(run("produce", topic, "-icsv", "--schema", schema, untyped))
           .isEqualTo(ExitCode.USAGE);
-      assertThat(err.toString()).contains("line 3", "may have been text", "--csv-fields");
+      assertThat(err.toString()).contains("line 3", "may have been text", "keep that column");
       produce("-icsv --schema " + schema, typed);
       assertThat(consume()).isEqualTo("{\"v\":\"five\"}\n".repeat(2) + "{\"v\":\"5\"}\n");
     }
@@ -295,10 +295,70 @@ class FilesTest {
   }
 
   @Test
+  void exportWithoutAnyOneOfItsOwnColumnsIsRestoredOrRejected() throws IOException {
+    String records = "k|{\"id\":1,\"zip\":\"01234\"}\nk|NULL\nk|null\nk|[1]\nk|\n";
+    produce("-K | --null-marker NULL", records);
+    String export = consume("--csv-fields");
+    for (String column : List.of("_topic", "_partition", "_offset", "_timestamp")) {
+      topic = newTopic();
+      produce("-icsv", without(export, column));
+      assertThat(consume("--format", "%S ")).as(column).isEqualTo("22 -1 4 3 0 ");
+      assertThat(consume("--format", "%k|%s\\n")).startsWith(records.substring(0, 25));
+    }
+
+    topic = newTopic();
+    assertThat(
+            run("produce", topic, "-icsv", file(".csv", without(export, "_other").getBytes(UTF_8))))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("line 4", "had no fields");
+    assertThat(consume("--format", "%S ")).isEqualTo("22 -1 ");
+
+    topic = newTopic();
+    assertThat(
+            run(
+                "produce",
+                topic,
+                "-icsv",
+                file(".csv", export.replace("\n,,k", "\n2,,k").getBytes(UTF_8))))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("line 3", "the row has fields");
+  }
+
+  @Test
+  void chosenColumnsInventNoValues() throws IOException {
+    String schema =
+        """
+        {"type": "record", "name": "R", "fields": [
+          {"name": "b", "type": "bytes", "default": "x"},
+          {"name": "c", "default": null, "type": ["null",
+            {"type": "record", "name": "C", "fields": [{"name": "zip", "type": "string"}]}]}]}\
+        """;
+    String options = "--schema " + file(".avsc", schema.getBytes(UTF_8));
+    produce(
+        "--null-marker NULL " + options, "{\"b\":\"\",\"c\":null}\nNULL\n{\"c\":{\"zip\":\"\"}}\n");
+    String values = consume("--format", "%S %s\\n");
+    String export = consume("--columns", "b,c.zip");
+
+    topic = newTopic();
+    produce("-icsv " + options, export);
+    assertThat(consume("--format", "%S %s\\n")).isEqualTo(values).contains("\n-1 ");
+  }
+
+  /** Removes a column of an export that has no line breaks in its cells. */
+  private static String without(String export, String heading) {
+    int index = List.of(export.lines().findFirst().orElseThrow().split(",")).indexOf(heading);
+    String cell = "(?:(?:\"[^\"]*\")++|[^,\"\r]*+)";
+    return export.replaceAll("(?m)^(%1$s(?:,%1$s){%2$d}),%1$s".formatted(cell, index - 1), "$1");
+  }
+
+  @Test
   void invalidSchemaOrMissingFileCreatesNoTopic() throws IOException {
     String broken = file(".avsc", "{".getBytes(UTF_8));
     assertThat(run("produce", topic, "--schema", broken, broken)).isEqualTo(ExitCode.FAILURE);
+    assertThat(err.toString()).contains(broken + ": ");
     assertThat(run("produce", topic, broken, broken + ".missing")).isEqualTo(ExitCode.NOT_FOUND);
+    assertThat(run("produce", topic, broken, directory.toString())).isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains(directory + " is a directory");
     assertThat(run("topics", "describe", topic)).isEqualTo(ExitCode.NOT_FOUND);
   }
 
@@ -454,14 +514,20 @@ class FilesTest {
   @Test
   void downloadHasTheChosenFieldsOrAll() throws Exception {
     produce("-k k", "{\"a\":{\"b\":\"@x\"},\"c\":1.50}\nplain\n");
-    String origin = "_key,_topic,_partition,_offset,_timestamp,_transaction";
     assertThat(stream("&columns=a.b,c").replaceAll(topic + ",0,\\d,[^,]+", "@"))
-        .isEqualTo("\ufeffa.b,c," + origin + "\r\n'@x,1.50,k,@,\r\n,,k,@,\r\n");
+        .isEqualTo(
+            """
+            \ufeffa.b,c,_key,_topic,_partition,_offset,_timestamp,_transaction,_types\r
+            '@x,1.50,k,@,,\r
+            ,,k,@,,"{""_other"":""string""}"\r
+            """);
     assertThat(stream("&columns=*").replaceAll(topic + ",0,\\d,[^,]+", "@"))
         .isEqualTo(
-            "\ufeffa,c,"
-                + origin
-                + ",_types,_other\r\n\"{\"\"b\"\":\"\"@x\"\"}\",1.50,k,@,,,\r\n,,k,@,,,plain\r\n");
+            """
+            \ufeffa,c,_key,_topic,_partition,_offset,_timestamp,_transaction,_types,_other\r
+            "{""b"":""@x""}",1.50,k,@,,,\r
+            ,,k,@,,"{""_other"":""string""}",plain\r
+            """);
   }
 
   @Test

@@ -30,7 +30,12 @@ class FieldExportTest {
     export.add(record(null));
     export.add(record("[1]"));
     assertThat(export.take())
-        .isEqualTo(",2,,t,0,1,,,\"{\"\"c\"\":1.50}\"\r\n,,,t,0,1,,,null\r\n,,,t,0,1,,,[1]\r\n");
+        .isEqualTo(
+            """
+            ,2,,t,0,1,,,"{""c"":1.50}"\r
+            ,,,t,0,1,,"{""_other"":""null""}",null\r
+            ,,,t,0,1,,"{""_other"":""string""}",[1]\r
+            """);
     assertThat(late).containsExactly("_key", "c");
   }
 
