@@ -204,9 +204,17 @@ public final class DataDirectory {
                 .filter(node ->
                     ProcessOwnership.areOwnedBy(
                         caller, process, node.directory, node.clientPropertiesFile()))
-                .filter(node -> node.servesAt(local, process) && sharesNetwork(process)))
+                .filter(node -> node.servesAt(local, process) && sharesNetwork(process))
+                .filter(node -> !node.isOpen(process)))
         .map(DataDirectory::clientPropertiesFile)
         .findFirst();
+  }
+
+  /** A node that was once secured still has its file, whose settings it no longer accepts. */
+  private boolean isOpen(ProcessHandle node) {
+    Map<String, String> entries = readyEntries(node);
+    return "false".equals(entries.get(BANNER_PREFIX + "secured"))
+        && "false".equals(entries.get(BANNER_PREFIX + "encrypted"));
   }
 
   /** In another network namespace, such as a container's, the same address is another node's. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -71,6 +72,16 @@ class LocalCredentialsTest {
   void ignoresNodeInAnotherNetworkNamespace() throws Exception {
     process.destroyForcibly().waitFor();
     assumeTrue(startUnder("unshare", "--net"), "this needs root");
+
+    assertThat(DataDirectory.clientPropertiesFor(ADDRESS, ProcessOwnership.caller())).isEmpty();
+  }
+
+  @Test
+  void ignoresTheFileOfANodeThatIsNoLongerSecured() throws Exception {
+    Files.writeString(
+        data.resolve("milena.ready"),
+        "banner.secured=false\nbanner.encrypted=false\n",
+        StandardOpenOption.APPEND);
 
     assertThat(DataDirectory.clientPropertiesFor(ADDRESS, ProcessOwnership.caller())).isEmpty();
   }

@@ -219,7 +219,7 @@ class StartScriptTest {
                 3,
                 "rm -r data/node-1; mkdir data/node-1; touch data/node-1/rejected; start --nodes"
                     + " 3"))
-        .contains("started and are still running: 2 3");
+        .contains("started and have not exited yet: 2 3");
     assertThat(running()).hasSize(2);
     assertThat(data.resolve("node-1/milena.conf")).doesNotExist();
     assertThat(data.resolve("node-2/milena.conf")).exists();

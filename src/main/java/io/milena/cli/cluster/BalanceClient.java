@@ -230,4 +230,14 @@ public final class BalanceClient {
       output.note("the sizes exclude very small partitions");
     }
   }
+
+  /** Tells the user that the removal of a node can end the credentials that this command used. */
+  void noteRevocation() {
+    if (connection.usesTls() && !output.isJson()) {
+      output.note(
+          "in a cluster with --secure, a removal changes the generated password of admin to the"
+              + " one in each node's client.properties, and a new node needs a token: see"
+              + " docs/operations/node-keys.md");
+    }
+  }
 }

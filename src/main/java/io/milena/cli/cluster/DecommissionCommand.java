@@ -57,6 +57,7 @@ final class DecommissionCommand implements Callable<Integer> {
     }
     client.send(
         new BalanceApi.ChangeMode(nodeId, NodeMode.DECOMMISSIONING), "decommission node " + nodeId);
+    client.noteRevocation();
     if (isDetached) {
       client.printResult("decommissioning: node " + nodeId, client.status());
       return ExitCode.OK;

@@ -73,11 +73,7 @@ public final class UnregisterCommand implements Callable<Integer> {
       output.json(Output.object().put("node", nodeId).put("result", "unregistered"));
     } else {
       output.line("unregistered: node " + nodeId);
-      if (connection.usesTls()) {
-        output.note(
-            "in a cluster with --secure, this changes the generated password of admin, and a new"
-                + " node needs a token: see docs/operations/node-keys.md");
-      }
+      new BalanceClient(connection, output).noteRevocation();
     }
     return ExitCode.OK;
   }

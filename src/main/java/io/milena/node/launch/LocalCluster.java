@@ -242,7 +242,7 @@ final class LocalCluster {
     }
     if (!running.isEmpty()) {
       Progress.report(
-          "these nodes started and are still running: %s; stop all nodes with 'bin/milena stop --data %s'"
+          "these nodes were started and have not exited yet: %s; stop all nodes with 'bin/milena stop --data %s'"
               .formatted(String.join(" ", running), layout.root()));
     }
   }
