@@ -49,7 +49,7 @@
     <jline.version>4.7.1</jline.version>
     <jose4j.version>0.9.7</jose4j.version>
     <nimbus.version>11.39.1</nimbus.version>
-    <nimbus.jose.version>10.11.2</nimbus.jose.version>
+    <nimbus.jose.version>11.0</nimbus.jose.version>
     <conscrypt.version>2.10.0</conscrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <kafka.streams.version>4.4.0</kafka.streams.version>
@@ -74,7 +74,7 @@
     <snappy.version>1.1.10.13</snappy.version>
     <zstd.version>1.6.0-3</zstd.version>
     <re2j.version>1.9</re2j.version>
-    <pcollections.version>5.0.0</pcollections.version>
+    <pcollections.version>6.0.0</pcollections.version>
     <jspecify.version>1.0.1</jspecify.version>
     <kafka.former.version>4.3.2</kafka.former.version>
     <jsdiff.version>8.0.4</jsdiff.version>
