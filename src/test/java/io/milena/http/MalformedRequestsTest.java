@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -42,6 +43,7 @@ class MalformedRequestsTest {
   private static final String RECORDS = "{\"records\":[{\"value\":1}]}";
   private static final String CHUNK = "19\r\n" + RECORDS + "\r\n";
   private static final String END = "0\r\n\r\n";
+  private static final String PRODUCE = POST + JSON + "\r\nContent-Length: 25\r\n\r\n" + RECORDS;
   private static final String UPGRADE =
       "GET /produce?topic=t HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\n"
           + "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
@@ -51,6 +53,7 @@ class MalformedRequestsTest {
   private static final String LAST = GET + "Connection: close\r\n\r\n";
 
   private static final Pattern STATUS = Pattern.compile("HTTP/1\\.1 (\\d{3}) \\w");
+  private static final Pattern OFFSET = Pattern.compile("\"offset\":(\\d+)");
 
   @TempDir static Path data;
   private static TestNode node;
@@ -140,6 +143,36 @@ class MalformedRequestsTest {
             200),
         get("many parameters", "Content-Type: a/b" + ";a=b".repeat(1_000), 431),
         get("#1255: repeated Connection headers", "Connection: a\r\n".repeat(100) + "A: b", 431),
+        get("#2293: repeated lengths", "Content-Length: 0\r\n".repeat(100) + "A: b", 431),
+        get("#2291: a long length", "Content-Length: " + "0".repeat(10_000), 400),
+        raw("#2292: a long chunk size", CHUNKED + "0".repeat(10_000) + CHUNK + END, 400),
+        raw("#2298: a bare LF in a trailer", CHUNKED + CHUNK + "0\r\nA: b\n\r\n", 400),
+        raw("#1532: chunks in HTTP/1.0", CHUNKED.replace("1.1", "1.0") + CHUNK + END, 400),
+        get("#2658: a Kelvin sign", "Transfer-Encoding: chun\u00e2\u0084\u00aaed", 400),
+        get("#2302: DEL in a value", "A: \177", 400),
+        get("#2477: an empty name", ": b", 400),
+        get("#2453: an invalid second Host", "Host: a b", 400),
+        raw("#2478: an empty target", "GET  HTTP/1.1\r\nHost: localhost\r\n\r\n", 400),
+        // These two targets have an empty path, so they are served as "/".
+        raw("#2479: an asterisk", "GET * HTTP/1.0\r\n\r\n", 200),
+        raw("#2657: an authority as the target", "GET 127.0.0.1:80 HTTP/1.0\r\n\r\n", 200),
+        raw("#2654: many slashes", "GET /a" + "/".repeat(2_000) + " HTTP/1.0\r\n\r\n", 404),
+        raw("#1444: a long query", "GET /?" + "a&".repeat(10_000) + " HTTP/1.0\r\n\r\n", 414),
+        raw(
+            "#2303: many pipelined requests",
+            (GET + "\r\n").repeat(300),
+            Collections.nCopies(301, 200).toArray(Integer[]::new)),
+        raw("#2554: a malformed key", UPGRADE.replace("A".repeat(22) + "==", "a!b"), 426, 200),
+        raw("#2625: an upgrade that closes", UPGRADE.replace(": Upgrade", ": close, Upgrade"), 400),
+        raw(
+            "#2540: an upgrade in HTTP/1.0",
+            UPGRADE.replace("1.1", "1.0").replace(": Upgrade", ": keep-alive, Upgrade"),
+            400),
+        raw(
+            "HTTP/1.0 with keep-alive",
+            "GET /health/live HTTP/1.0\r\nConnection: Keep-Alive\r\n\r\n",
+            200,
+            200),
         raw(
             "more header names than Akka HTTP caches",
             IntStream.range(0, 6)
@@ -179,6 +212,69 @@ class MalformedRequestsTest {
     assertThat(exchange(GET + "Content-Length: x\r\n\r\n"))
         .contains("Connection: close", "{\"error_code\":400,\"message\":\"Content-Length must be");
     assertThat(exchange(CHUNKED + CHUNK + "x\r\n")).contains("the size of a chunk must be");
+  }
+
+  static Stream<Arguments> lastRequests() {
+    return Stream.of(
+        raw("#2592: Connection: close", LAST, 200),
+        get("#1805: close in a second header", "Connection: a\r\nConnection: b, Close", 200),
+        raw("HTTP/1.0 without keep-alive", "GET /health/live HTTP/1.0\r\n\r\n", 200),
+        raw("#2612: an error that closes", CHUNKED + "1\r\n{\r\n" + END, 400),
+        raw(
+            "#2612: a response that ends with the connection",
+            "GET /stream?topic=t&follow=false HTTP/1.0\r\nConnection: keep-alive\r\n\r\n",
+            200));
+  }
+
+  /** A client may repeat a request that got no response, which would duplicate its records. */
+  @ParameterizedTest
+  @MethodSource("lastRequests")
+  void requestAfterTheLastIsNotExecuted(String last, List<Integer> statuses) throws Exception {
+    long before = produce();
+    String responses = exchange(last + PRODUCE);
+    assertThat(STATUS.matcher(responses).results())
+        .map(status -> Integer.valueOf(status.group(1)))
+        .isEqualTo(statuses);
+    assertThat(responses).contains("Connection: close");
+    assertThat(produce()).isEqualTo(before + 1);
+  }
+
+  static Stream<Arguments> truncatedInputs() {
+    return Stream.of(
+        argumentSet("a body", PRODUCE.replace("Length: 25", "Length: 26")),
+        argumentSet("a body without its last chunk", CHUNKED + CHUNK),
+        argumentSet("#2461: a frame", UPGRADE + "\u0081\u008c\0\0\0\0{\"value\":1"),
+        argumentSet("#2461: a message", UPGRADE + "\1\u008a\0\0\0\0{\"value\":1"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("truncatedInputs")
+  void truncatedInputIsNotWritten(String input) throws Exception {
+    long before = produce();
+    try (Socket socket = http.raw()) {
+      HttpClients.write(socket, input);
+      socket.shutdownOutput();
+      assertThat(HttpClients.readAll(socket)).doesNotContain("\"offset\"");
+    }
+    assertThat(produce()).isEqualTo(before + 1);
+  }
+
+  @Test
+  void bodyThatIsCutOffByResetIsNotWritten() throws Exception {
+    long before = produce();
+    try (Socket socket = http.raw()) {
+      HttpClients.write(
+          socket, PRODUCE.replace("Length: 25", "Length: 26\r\nExpect: 100-continue"));
+      assertThat(socket.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 100");
+      socket.setSoLinger(true, 0);
+    }
+    assertThat(produce()).isEqualTo(before + 1);
+  }
+
+  /** Writes a record and returns its offset. */
+  private static long produce() throws IOException {
+    String response = exchange(PRODUCE + LAST);
+    return Long.parseLong(OFFSET.matcher(response).results().findFirst().orElseThrow().group(1));
   }
 
   static Stream<Arguments> frames() {

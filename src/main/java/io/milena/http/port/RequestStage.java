@@ -1,7 +1,9 @@
 package io.milena.http.port;
 
+import akka.http.javadsl.model.HttpProtocols;
 import akka.http.javadsl.model.HttpRequest;
 import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.headers.Connection;
 import akka.stream.Attributes;
 import akka.stream.FlowShape;
 import akka.stream.Inlet;
@@ -89,6 +91,13 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
     private @Nullable AsyncCallback<Runnable> tasks;
     private boolean handling;
     private boolean takenOver;
+    private boolean isHttp10;
+
+    /**
+     * Whether a response closes the connection. Akka HTTP still offers the next request, which
+     * would be executed without a response.
+     */
+    private boolean isClosing;
 
     Logic() {
       super(RequestStage.this.shape());
@@ -114,7 +123,7 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
           new AbstractOutHandler() {
             @Override
             public void onPull() {
-              if (!isClosed(in)) {
+              if (!isClosing && !isClosed(in)) {
                 pull(in);
               }
             }
@@ -129,6 +138,7 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
 
     private void identify(HttpRequest request) {
       handling = true;
+      isHttp10 = request.protocol().equals(HttpProtocols.HTTP_1_0);
       CompletableFuture<KafkaPrincipal> principal = identifying.identify(request);
       AsyncCallback<Runnable> later = tasks;
       if (principal.isDone()) {
@@ -156,6 +166,7 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
       handling = false;
       StreamingResponse streaming = StreamingResponse.of(response).orElse(null);
       if (streaming == null) {
+        isClosing = closes(response);
         push(out, response);
         if (isClosed(in)) {
           completeStage();
@@ -164,6 +175,13 @@ final class RequestStage extends GraphStage<FlowShape<HttpRequest, HttpResponse>
         takenOver = true;
         takingOver.takeOver(streaming, response);
       }
+    }
+
+    /** HTTP/1.0 has no chunks, so a body of unknown length ends with the connection. */
+    private boolean closes(HttpResponse response) {
+      return (isHttp10 && response.entity().isChunked())
+          || response.getHeader(Connection.class).stream()
+              .anyMatch(header -> header.value().equals("close"));
     }
   }
 }

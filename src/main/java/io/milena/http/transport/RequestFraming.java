@@ -48,6 +48,9 @@ final class RequestFraming {
   /** The bytes that remain of the current body or chunk. */
   private long remaining;
 
+  /** Whether a request has asked to close the connection. */
+  private boolean isClosing;
+
   private @Nullable FramingException failure;
 
   /** The buffer, with the indexes {@code released <= checked <= lineStart <= scanned <= end}. */
@@ -206,6 +209,10 @@ final class RequestFraming {
     lineStart = scanned;
     RequestHead current = head;
     if (current == null) {
+      // Akka HTTP would have this request executed, but would never send the response.
+      if (isClosing) {
+        throw new FramingException(400, "no request may follow one that closes the connection");
+      }
       head = new RequestHead(buffer, from, to);
     } else if (state == State.CHUNK_SIZE) {
       remaining = chunkSize(from, to);
@@ -228,6 +235,7 @@ final class RequestFraming {
         Math.max(largestRequestHeapBytes, buffer.length + complete.parsedHeapBytes());
     cachedNames = Math.min(CACHED_NAMES_MAX, cachedNames + complete.fields());
     remaining = complete.contentLength();
+    isClosing |= state == State.HEAD && complete.isLast();
     if (state == State.HEAD && complete.isChunked()) {
       accept(State.CHUNK_SIZE);
     } else {

@@ -31,6 +31,10 @@ final class RequestHead {
   private int parsedValueBytes;
   private long contentLength = -1;
   private boolean isChunked;
+  private boolean hasHost;
+  private boolean hasClose;
+  private boolean hasKeepAlive;
+  private boolean hasWebSocketKey;
 
   /** Begins a head with its request line, which is given without its terminator. */
   RequestHead(byte[] bytes, int from, int to) throws FramingException {
@@ -61,12 +65,21 @@ final class RequestHead {
     switch (text(bytes, from, colon).toLowerCase(Locale.ROOT)) {
       case "content-length" -> setLength(text(bytes, colon + 1, to).trim());
       case "transfer-encoding" -> setEncoding(text(bytes, colon + 1, to).trim());
-      case "connection",
-          "content-encoding",
+      case "connection" -> {
+        addParsedValue(to - colon - 1);
+        addConnectionOptions(text(bytes, colon + 1, to));
+      }
+      case "host" -> {
+        addParsedValue(to - colon - 1);
+        addHost();
+      }
+      case "sec-websocket-key" -> {
+        addParsedValue(to - colon - 1);
+        hasWebSocketKey = true;
+      }
+      case "content-encoding",
           "content-type",
           "expect",
-          "host",
-          "sec-websocket-key",
           "sec-websocket-protocol",
           "sec-websocket-version",
           "upgrade" ->
@@ -76,6 +89,26 @@ final class RequestHead {
     if (isChunked && contentLength >= 0) {
       throw invalid("a request must not have both Transfer-Encoding and Content-Length");
     }
+    // Akka HTTP would respond with 101 but not switch. After HTTP/1.0, it would go on parsing
+    // requests from bytes that are no longer checked.
+    if (hasWebSocketKey && (isHttp10 || hasClose)) {
+      throw invalid("a WebSocket upgrade requires HTTP/1.1, and must not have Connection: close");
+    }
+  }
+
+  private void addConnectionOptions(String value) {
+    for (String option : value.split(",", -1)) {
+      hasClose |= option.trim().equalsIgnoreCase("close");
+      hasKeepAlive |= option.trim().equalsIgnoreCase("keep-alive");
+    }
+  }
+
+  /** Akka HTTP overlooks a second Host that it cannot parse, which a proxy might use. */
+  private void addHost() throws FramingException {
+    if (hasHost) {
+      throw invalid("the request has several Host headers");
+    }
+    hasHost = true;
   }
 
   /** Akka HTTP skips the length that a UTF-8 lead byte announces, even past the end of the line. */
@@ -126,6 +159,11 @@ final class RequestHead {
   /** Returns whether the body has the chunked transfer coding. */
   boolean isChunked() {
     return isChunked;
+  }
+
+  /** Returns whether the connection closes after the response (RFC 9112, section 9.3). */
+  boolean isLast() {
+    return hasClose || (isHttp10 && !hasKeepAlive);
   }
 
   /** Returns the length of a body that is not chunked. */

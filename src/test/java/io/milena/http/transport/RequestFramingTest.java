@@ -22,7 +22,7 @@ class RequestFramingTest {
           GET,
           POST + "Content-Length: 4\r\nCONTENT-LENGTH: 04\r\n\r\n\0\r\n\n",
           CHUNKED + "A;b=\"c\"\r\n\0\n34567890\r\n00\r\nD: e\r\n\r\n",
-          "GET / HTTP/1.0\n\n");
+          "GET / HTTP/1.0\nConnection: keep-alive\n\n");
 
   private final RequestFraming framing = new RequestFraming();
 
@@ -114,6 +114,12 @@ class RequestFramingTest {
       })
   void releasesNothingOfAnInvalidHead(String head) {
     assertThat(frame(GET + head, 1_000)).containsExactly(GET, "400");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"GET / HTTP/1.0\n\n", POST + "Connection: a, Close\r\n\r\n"})
+  void releasesNothingAfterARequestThatCloses(String last) {
+    assertThat(frame(last + GET, 1_000)).containsExactly(last, "400");
   }
 
   @Test
