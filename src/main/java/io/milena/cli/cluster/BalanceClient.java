@@ -231,7 +231,7 @@ public final class BalanceClient {
     }
   }
 
-  /** Tells the user that the removal of a node can end the credentials that this command used. */
+  /** Reports that the removal of a node can end the credentials that this command used. */
   void noteRevocation() {
     if (connection.usesTls() && !output.isJson()) {
       output.note(

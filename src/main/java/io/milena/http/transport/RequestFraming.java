@@ -48,7 +48,7 @@ final class RequestFraming {
   /** The bytes that remain of the current body or chunk. */
   private long remaining;
 
-  /** Whether a request has asked to close the connection. */
+  /** Whether an earlier request closes the connection. */
   private boolean isClosing;
 
   private @Nullable FramingException failure;

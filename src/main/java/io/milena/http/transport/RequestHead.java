@@ -89,7 +89,7 @@ final class RequestHead {
     if (isChunked && contentLength >= 0) {
       throw invalid("a request must not have both Transfer-Encoding and Content-Length");
     }
-    // Akka HTTP would respond with 101 but not switch. After HTTP/1.0, it would go on parsing
+    // Akka HTTP would respond with 101 but not switch. After HTTP/1.0, it would keep parsing
     // requests from bytes that are no longer checked.
     if (hasWebSocketKey && (isHttp10 || hasClose)) {
       throw invalid("a WebSocket upgrade requires HTTP/1.1, and must not have Connection: close");
