@@ -245,6 +245,11 @@ final class TableRecords {
               .formatted(FieldExport.TYPES, FieldExport.TYPES, FieldExport.OTHER));
     }
     if (format.equals(FieldExport.NULL)) {
+      if (isFilled(other) && !FieldExport.NULL.equalsIgnoreCase(other)) {
+        throw new InputException(
+            "the row has a value, but its cell %s marks a tombstone: clear that cell"
+                .formatted(FieldExport.TYPES));
+      }
       return null;
     }
     if (!headings.contains(FieldExport.OTHER)) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Unless the reader has chosen the fields, they are those of the records in the first piece, so
  * that memory does not grow with the export. The last column, {@link #OTHER}, then has all that
  * those columns cannot hold: an object with further fields, a value that is no JSON object, or
- * {@code null} for a tombstone. The column {@link #TYPES} makes every export reversible.
+ * {@code null} for a tombstone. The column {@link #TYPES} has what the cells do not show.
  */
 public final class FieldExport implements CsvExport {
 
@@ -82,10 +82,14 @@ public final class FieldExport implements CsvExport {
     }
   }
 
-  /** Returns whether a table is an export, from which its user may have removed some columns. */
+  /**
+   * Returns whether a table is an export, from which its user may have removed some columns. Other
+   * programs use names such as {@code _topic} too, so a few of those are not enough.
+   */
   public static boolean isExport(List<String> headings) {
     return headings.contains(TYPES)
-        || headings.stream().filter(FieldExport::isReserved).count() > 2;
+        || headings.containsAll(ORIGIN)
+        || headings.containsAll(List.of(KEY, OTHER));
   }
 
   /** Returns whether a heading is one of those that the export adds to the fields. */

@@ -325,6 +325,25 @@ class FilesTest {
   }
 
   @Test
+  void tableOfAnotherProgramKeepsItsKafkaColumns() throws IOException {
+    produce("-icsv", "id,_topic,_partition,_offset\n1,t,0,7\n");
+    assertThat(consume())
+        .isEqualTo("{\"id\":\"1\",\"_topic\":\"t\",\"_partition\":\"0\",\"_offset\":\"7\"}\n");
+  }
+
+  @Test
+  void tombstoneThatWasGivenAValueDeletesNoKey() throws IOException {
+    produce("-K | --null-marker NULL", "k|NULL\n");
+    String edited = consume("--csv-fields").replace(",null\r", ",{}\r");
+
+    topic = newTopic();
+    assertThat(run("produce", topic, "-icsv", file(".csv", edited.getBytes(UTF_8))))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("line 2", "marks a tombstone");
+    assertThat(consume("--format", "%k")).isEmpty();
+  }
+
+  @Test
   void chosenColumnsInventNoValues() throws IOException {
     String schema =
         """
