@@ -2,9 +2,11 @@ package io.milena.schema.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ContainerNode;
 import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.NumericNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -47,12 +49,17 @@ public record CanonicalSchema(JsonNode root, ObjectNode definitions) {
   }
 
   private static boolean isCanonical(JsonNode value) {
-    for (JsonNode each : value) {
-      if (!isCanonical(each)) {
-        return false;
+    if (value instanceof ContainerNode<?>) {
+      for (JsonNode each : value) {
+        if (!isCanonical(each)) {
+          return false;
+        }
       }
     }
-    return !value.isNumber() || value.isInt() || (value.isBigDecimal() && !isInt(value));
+    // A test of the class is faster than a call with this many implementations.
+    return !(value instanceof NumericNode)
+        || value instanceof IntNode
+        || (value instanceof DecimalNode && !isInt(value));
   }
 
   private static boolean isInt(JsonNode number) {

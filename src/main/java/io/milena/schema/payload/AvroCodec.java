@@ -1,5 +1,6 @@
 package io.milena.schema.payload;
 
+import com.fasterxml.jackson.core.io.SerializedString;
 import com.fasterxml.jackson.databind.node.JsonNodeType;
 import io.milena.schema.data.DataType;
 import io.milena.schema.mapping.AvroLogicalTypes;
@@ -13,10 +14,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * Payloads in Avro's binary encoding.
  *
+ * @param fieldNames the names of the schema's fields, if it is a record
  * @param isReadable whether the JSON is that of {@link #readable()} or Avro's JSON encoding
  */
-record AvroCodec(Schema schema, AvroLogicalTypes logicalTypes, boolean isReadable)
+record AvroCodec(
+    Schema schema,
+    List<SerializedString> fieldNames,
+    AvroLogicalTypes logicalTypes,
+    boolean isReadable)
     implements Codec {
+
+  static AvroCodec of(Schema schema) {
+    List<Schema.Field> fields =
+        schema.getType() == Schema.Type.RECORD ? schema.getFields() : List.of();
+    return new AvroCodec(
+        schema,
+        fields.stream().map(field -> new SerializedString(field.name())).toList(),
+        AvroLogicalTypes.in(schema),
+        false);
+  }
 
   @Override
   public String name() {
@@ -32,7 +48,7 @@ record AvroCodec(Schema schema, AvroLogicalTypes logicalTypes, boolean isReadabl
 
   @Override
   public byte[] fromJson(String json) {
-    return JsonToAvro.convert(this, JsonPayload.tree(json), new Budget(json.length()));
+    return JsonPayload.read(json, in -> JsonToAvro.convert(this, in, new Budget(json.length())));
   }
 
   @Override
@@ -42,11 +58,11 @@ record AvroCodec(Schema schema, AvroLogicalTypes logicalTypes, boolean isReadabl
 
   @Override
   public Codec readable() {
-    return new AvroCodec(schema, logicalTypes, true);
+    return new AvroCodec(schema, fieldNames, logicalTypes, true);
   }
 
   AvroCodec standard() {
-    return new AvroCodec(schema, logicalTypes, false);
+    return new AvroCodec(schema, fieldNames, logicalTypes, false);
   }
 
   /** Returns the type of a part of the schema if this codec shows it in its readable form. */

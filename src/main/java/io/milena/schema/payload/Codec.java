@@ -2,7 +2,6 @@ package io.milena.schema.payload;
 
 import io.milena.common.Clock;
 import io.milena.schema.data.ReadableForm;
-import io.milena.schema.mapping.AvroLogicalTypes;
 import io.milena.schema.mapping.ReadableJson;
 import io.milena.schema.type.AvroSchema;
 import io.milena.schema.type.InvalidSchemaException;
@@ -27,8 +26,7 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
   static Codec of(ParsedSchema schema, Clock clock) {
     try {
       return switch (schema) {
-        case AvroSchema avro ->
-            new AvroCodec(avro.schema(), AvroLogicalTypes.in(avro.schema()), false);
+        case AvroSchema avro -> AvroCodec.of(avro.schema());
         case JsonSchema json ->
             new JsonCodec(
                 json.root(), new JsonValidator(json), clock, ReadableJson.typeOf(json), false);

@@ -1,5 +1,8 @@
 package io.milena.schema.payload;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.SerializedString;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.common.notation.Excerpts;
@@ -7,6 +10,7 @@ import io.milena.schema.data.DataType;
 import io.milena.schema.data.Numbers;
 import io.milena.schema.data.ReadableForm;
 import io.milena.schema.mapping.AvroLogicalTypes;
+import io.milena.schema.type.ExactJson;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -73,8 +77,15 @@ final class JsonToAvro {
     this.codec = codec;
   }
 
-  static byte[] convert(AvroCodec codec, JsonNode value, Budget budget) {
+  /** Converts the value that begins at the current token of {@link JsonPayload#read}. */
+  static byte[] convert(AvroCodec codec, JsonParser in, Budget budget) throws IOException {
     Schema schema = codec.schema();
+    if (in.isExpectedStartObjectToken()
+        && schema.getType() == Schema.Type.RECORD
+        && codec.logicalType(schema) == null) {
+      return new JsonToAvro(budget, codec, false).outermostRecord(schema, in);
+    }
+    JsonNode value = ExactJson.uniqueTree(in);
     if (schema.getType() != Schema.Type.BYTES) {
       return new JsonToAvro(budget, codec, false).whole(schema, value, Location.ROOT);
     }
@@ -95,6 +106,28 @@ final class JsonToAvro {
     } catch (InvalidPayloadException invalid) {
       throw new InvalidPayloadException(path + ": " + invalid.getMessage());
     }
+  }
+
+  /** Reads the fields directly, which saves a table and a string for each of their names. */
+  private byte[] outermostRecord(Schema schema, JsonParser in) throws IOException {
+    List<SerializedString> names = codec.fieldNames();
+    @Nullable JsonNode[] values = new JsonNode[names.size()];
+    for (int position = 0; ; position++) {
+      if (!JsonPayload.isNextField(in, position < names.size() ? names.get(position) : null)) {
+        if (in.hasToken(JsonToken.END_OBJECT)) {
+          break;
+        }
+        position = positionOf(schema, in.currentName(), Location.ROOT);
+      }
+      if (values[position] != null) {
+        throw new InvalidPayloadException("field '%s' is given twice".formatted(in.currentName()));
+      }
+      in.nextToken();
+      values[position] = ExactJson.uniqueTree(in);
+    }
+    budget.enter();
+    fields(schema, values, Location.ROOT);
+    return bytes.toByteArray();
   }
 
   private byte[] whole(Schema schema, JsonNode value, Location path) {
@@ -157,12 +190,21 @@ final class JsonToAvro {
             value.isNumber() ? value.doubleValue() : Double.parseDouble(value.asText());
         out.writeDouble(floating(nearest, value, path));
       }
-      case STRING -> out.writeString(value.asText());
+      case STRING -> string(value.asText(), path);
       case BYTES -> out.writeBytes(value.asText().getBytes(StandardCharsets.ISO_8859_1));
       case FIXED -> out.writeFixed(value.asText().getBytes(StandardCharsets.ISO_8859_1));
       case ENUM -> out.writeEnum(schema.getEnumOrdinal(value.asText()));
       case UNION -> union(schema, value, path);
       case RECORD, ARRAY, MAP -> nested(schema, value, path);
+    }
+  }
+
+  /** The parser has checked only the names of fields for unpaired surrogates. */
+  private void string(String text, Location path) throws IOException {
+    try {
+      out.writeBytes(JsonPayload.utf8(text));
+    } catch (InvalidPayloadException invalid) {
+      throw new InvalidPayloadException(path + ": " + invalid.getMessage());
     }
   }
 
@@ -205,18 +247,27 @@ final class JsonToAvro {
   }
 
   private void record(Schema schema, JsonNode value, Location path) throws IOException {
-    List<Schema.Field> fields = schema.getFields();
-    budget.spend((long) value.size() + fields.size());
-    @Nullable JsonNode[] values = new JsonNode[fields.size()];
+    @Nullable JsonNode[] values = new JsonNode[schema.getFields().size()];
+    budget.spend(value.size());
     for (Map.Entry<String, JsonNode> each : value.properties()) {
-      Schema.Field field = schema.getField(each.getKey());
-      if (field == null) {
-        throw new InvalidPayloadException(
-            "%s: %s has no field %s".formatted(path, schema.getFullName(), each.getKey()));
-      }
-      values[field.pos()] = each.getValue();
+      values[positionOf(schema, each.getKey(), path)] = each.getValue();
     }
-    for (Schema.Field each : fields) {
+    fields(schema, values, path);
+  }
+
+  private static int positionOf(Schema schema, String name, Location path) {
+    Schema.Field field = schema.getField(name);
+    if (field == null) {
+      throw new InvalidPayloadException(
+          "%s: %s has no field %s".formatted(path, schema.getFullName(), name));
+    }
+    return field.pos();
+  }
+
+  private void fields(Schema schema, @Nullable JsonNode[] values, Location path)
+      throws IOException {
+    budget.spend(values.length);
+    for (Schema.Field each : schema.getFields()) {
       JsonNode own = values[each.pos()];
       JsonNode given = own != null ? own : Accessor.defaultValue(each);
       if (given == null) {

@@ -2,13 +2,11 @@ package io.milena.schema.payload;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.milena.common.notation.Excerpts;
 import io.milena.schema.data.Numbers;
@@ -17,9 +15,11 @@ import io.milena.schema.payload.MessageLayout.Field;
 import io.milena.schema.type.ExactJson;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.BitSet;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -47,11 +47,10 @@ final class JsonToProtobuf {
   }
 
   static byte[] convert(ProtobufCodec codec, String json) {
-    return JsonPayload.read(json, in -> new JsonToProtobuf(codec, json, in).message(codec.type()))
-        .toByteArray();
+    return JsonPayload.read(json, in -> new JsonToProtobuf(codec, json, in).message(codec.type()));
   }
 
-  private Message message(Descriptor type) throws IOException {
+  private byte[] message(Descriptor type) throws IOException {
     MessageLayout layout = codec.layouts().of(type);
     if (layout.isWellKnown()) {
       return wellKnown(type);
@@ -59,18 +58,18 @@ final class JsonToProtobuf {
     require(JsonToken.START_OBJECT, type.getFullName());
     budget.enter();
     budget.spend(layout.cost());
-    DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
+    List<Field> fields = layout.fields();
+    @Nullable Object[] values = new Object[fields.size()];
     // The bits of the oneofs follow those of the fields.
     BitSet given = new BitSet();
-    for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
-      Field field = layout.named(name, hasDeclaredNames);
-      if (field == null) {
-        throw new InvalidPayloadException(type.getFullName() + " has no field " + name);
-      }
+    for (Field field = nextField(layout, 0);
+        field != null;
+        field = nextField(layout, field.index() + 1)) {
+      String name = in.currentName();
       if (in.nextToken() == JsonToken.VALUE_NULL && (field.isRepeated() || !field.holdsNull())) {
         continue;
       }
-      int bit = field.oneof() < 0 ? field.index() : layout.fields().size() + field.oneof();
+      int bit = field.oneof() < 0 ? field.index() : fields.size() + field.oneof();
       if (given.get(bit)) {
         throw new InvalidPayloadException(
             field.oneof() < 0
@@ -79,7 +78,7 @@ final class JsonToProtobuf {
       }
       given.set(bit);
       try {
-        field(field, message);
+        values[field.index()] = field(field);
       } catch (InvalidPayloadException invalid) {
         // A message is cut at its end, so a long path would displace the reason.
         throw String.valueOf(invalid.getMessage()).length() > PATH_LENGTH_MAX
@@ -87,21 +86,41 @@ final class JsonToProtobuf {
             : invalid.inField(name);
       }
     }
-    for (Field field : layout.fields()) {
+    for (Field field : fields) {
       if (field.isRequired() && !given.get(field.index())) {
         throw ProtobufCheck.missing(field.descriptor());
       }
     }
     budget.leave();
-    return message.buildPartial();
+    return ProtobufWriter.message(layout, values);
   }
 
-  private Message wellKnown(Descriptor type) throws IOException {
+  /** Reads the next name and returns its field, or null at the end of the object. */
+  private @Nullable Field nextField(MessageLayout layout, int expectedIndex) throws IOException {
+    Field expected =
+        expectedIndex < layout.fields().size() ? layout.fields().get(expectedIndex) : null;
+    if (JsonPayload.isNextField(
+        in, expected == null ? null : expected.shownName(hasDeclaredNames))) {
+      return expected;
+    }
+    if (in.hasToken(JsonToken.END_OBJECT)) {
+      return null;
+    }
+    Field field = layout.named(in.currentName(), hasDeclaredNames);
+    if (field == null) {
+      throw new InvalidPayloadException(
+          layout.type().getFullName() + " has no field " + in.currentName());
+    }
+    return field;
+  }
+
+  private byte[] wellKnown(Descriptor type) throws IOException {
     int begin = (int) in.currentTokenLocation().getCharOffset();
     boolean isBare = !in.currentToken().isStructStart() && !in.hasToken(JsonToken.VALUE_STRING);
     in.skipChildren().finishToken();
     String text =
         isBare ? in.getText() : json.substring(begin, (int) in.currentLocation().getCharOffset());
+    requireWellFormedStrings(text);
     DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
     try {
       JsonFormat.parser()
@@ -114,66 +133,74 @@ final class JsonToProtobuf {
                   + Excerpts.of(text))
           : new InvalidPayloadException(String.valueOf(wrong.getMessage()));
     }
-    return message.buildPartial();
+    return message.buildPartial().toByteArray();
   }
 
-  private void field(Field field, DynamicMessage.Builder message) throws IOException {
-    if (field.isMap()) {
-      map(field, message);
-    } else if (field.isRepeated()) {
-      require(JsonToken.START_ARRAY, "an array");
-      while (in.nextToken() != JsonToken.END_ARRAY) {
-        message.addRepeatedField(field.descriptor(), value(field));
-      }
-    } else {
-      message.setField(field.descriptor(), value(field));
+  /** The library would write a question mark for an unpaired surrogate. */
+  private static void requireWellFormedStrings(String json) {
+    if (json.contains("\\u")) {
+      var _ = JsonPayload.utf8(JsonPayload.tree(json).toString());
     }
   }
 
-  private void map(Field field, DynamicMessage.Builder message) throws IOException {
+  private Object field(Field field) throws IOException {
+    if (field.isMap()) {
+      return map(field);
+    }
+    if (!field.isRepeated()) {
+      return value(field);
+    }
+    require(JsonToken.START_ARRAY, "an array");
+    List<Object> elements = new ArrayList<>();
+    while (in.nextToken() != JsonToken.END_ARRAY) {
+      elements.add(value(field));
+    }
+    return elements;
+  }
+
+  private List<byte[]> map(Field field) throws IOException {
     require(JsonToken.START_OBJECT, "an object");
     MessageLayout entry = codec.layouts().of(field.descriptor().getMessageType());
     Field key = entry.ofEntry("key");
     Field value = entry.ofEntry("value");
     budget.enter();
     Set<Object> keys = new HashSet<>();
+    List<byte[]> entries = new ArrayList<>();
     while (in.nextToken() == JsonToken.FIELD_NAME) {
       budget.spend(ProtobufCheck.MESSAGE);
       Object parsed = value(key);
-      if (!keys.add(parsed)) {
+      if (!keys.add(parsed instanceof Long ? parsed : in.currentName())) {
         throw new InvalidPayloadException("the key %s is given twice".formatted(found()));
       }
-      DynamicMessage.Builder pair =
-          DynamicMessage.newBuilder(entry.type()).setField(key.descriptor(), parsed);
       in.nextToken();
-      pair.setField(value.descriptor(), value(value));
-      message.addRepeatedField(field.descriptor(), pair.buildPartial());
+      entries.add(ProtobufWriter.entry(key, parsed, value, value(value)));
     }
     budget.leave();
+    return entries;
   }
 
-  /** Returns the current value, or the current name of a map, as the library represents it. */
+  /** Returns the current value, or the current name of a map, for a {@link ProtobufWriter}. */
   private Object value(Field field) throws IOException {
     budget.spend(ProtobufCheck.FIELD);
     if (in.hasToken(JsonToken.VALUE_NULL) && !field.holdsNull()) {
       throw new InvalidPayloadException("an element of a list or a map cannot be null");
     }
     return switch (field.type()) {
-      case INT32, SINT32, SFIXED32 -> (Object) integer(Primitive.INT32).intValue();
-      case UINT32, FIXED32 -> integer(Primitive.UINT32).intValue();
+      case INT32, SINT32, SFIXED32 -> (Object) integer(Primitive.INT32).longValue();
+      case UINT32, FIXED32 -> integer(Primitive.UINT32).longValue();
       case INT64, SINT64, SFIXED64 -> integer(Primitive.INT64).longValue();
       case UINT64, FIXED64 -> integer(Primitive.UINT64).longValue();
-      case FLOAT -> floating(Primitive.FLOAT32).floatValue();
-      case DOUBLE -> floating(Primitive.FLOAT64).doubleValue();
+      case FLOAT -> (long) Float.floatToIntBits(floating(Primitive.FLOAT32).floatValue());
+      case DOUBLE -> Double.doubleToLongBits(floating(Primitive.FLOAT64).doubleValue());
       case BOOL ->
           switch (in.getText()) {
-            case "true" -> true;
-            case "false" -> false;
+            case "true" -> 1L;
+            case "false" -> 0L;
             default -> throw mismatch("a boolean");
           };
-      case STRING -> scalar("a string");
+      case STRING -> JsonPayload.utf8(scalar("a string"));
       case BYTES -> bytes();
-      case ENUM -> constant(field.descriptor().getEnumType());
+      case ENUM -> (long) constant(field.descriptor().getEnumType()).getNumber();
       case MESSAGE, GROUP -> message(field.descriptor().getMessageType());
     };
   }
@@ -203,10 +230,10 @@ final class JsonToProtobuf {
     return number;
   }
 
-  private ByteString bytes() throws IOException {
+  private byte[] bytes() throws IOException {
     String standard = scalar("Base64").replace('-', '+').replace('_', '/');
     try {
-      return ByteString.copyFrom(Base64.getDecoder().decode(standard));
+      return Base64.getDecoder().decode(standard);
     } catch (IllegalArgumentException _) {
       throw mismatch("Base64");
     }

@@ -68,7 +68,8 @@ record MessageLayout(
       boolean isMap,
       boolean isRequired,
       boolean hasPresence,
-      boolean holdsNull) {
+      boolean holdsNull,
+      boolean isPacked) {
 
     private static Field of(FieldDescriptor field) {
       return new Field(
@@ -86,7 +87,12 @@ record MessageLayout(
             case ENUM -> field.getEnumType().getFullName().equals(PACKAGE + "NullValue");
             case MESSAGE -> field.getMessageType().getFullName().equals(PACKAGE + "Value");
             default -> false;
-          });
+          },
+          field.isPacked());
+    }
+
+    SerializedString shownName(boolean isDeclared) {
+      return isDeclared ? name : jsonName;
     }
   }
 

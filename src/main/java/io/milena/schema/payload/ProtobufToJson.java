@@ -75,7 +75,7 @@ final class ProtobufToJson {
         throw ProtobufCheck.missing(field.descriptor());
       }
       if (value != null || !field.hasPresence()) {
-        out.writeFieldName(hasDeclaredNames ? field.name() : field.jsonName());
+        out.writeFieldName(field.shownName(hasDeclaredNames));
         field(field, value);
       }
     }

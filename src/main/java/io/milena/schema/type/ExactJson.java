@@ -5,15 +5,21 @@ import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.SerializableString;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.util.JsonParserDelegate;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
+import com.fasterxml.jackson.databind.deser.std.JsonNodeDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.common.budget.RecordLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -75,6 +81,7 @@ public final class ExactJson {
           .build();
 
   private static final ObjectReader DATA_TREES = DATA.readerFor(JsonNode.class);
+  private static final UniqueTrees UNIQUE_TREES = new UniqueTrees();
 
   /** Reads a value from its first token, which is the parser's current one, to its last. */
   public interface ValueReader<T> {
@@ -117,7 +124,7 @@ public final class ExactJson {
   /** A {@link ValueReader} that only applies the limits. It returns the value's last token. */
   public static JsonToken skipData(JsonParser in) throws IOException {
     for (JsonToken token = in.currentToken(); ; token = in.nextToken()) {
-      if (token == JsonToken.VALUE_NUMBER_FLOAT) {
+      if (token == JsonToken.VALUE_NUMBER_FLOAT && !isShortAndPlain(in)) {
         var _ = in.getNumberTypeFP();
       } else if (token == JsonToken.VALUE_NUMBER_INT) {
         ((DataParser) in).countTrailingZeros();
@@ -128,7 +135,46 @@ public final class ExactJson {
     }
   }
 
+  /** Returns whether the current number is within the limits because of its text alone. */
+  private static boolean isShortAndPlain(JsonParser in) throws IOException {
+    char[] text = in.getTextCharacters();
+    int end = in.getTextOffset() + in.getTextLength();
+    for (int i = in.getTextOffset(); i < end; i++) {
+      if (text[i] == 'e' || text[i] == 'E') {
+        return false;
+      }
+    }
+    return in.getTextLength() <= EXPONENT_MAX;
+  }
+
+  /**
+   * A {@link ValueReader} that returns a tree. It may also read one part of a value after another.
+   *
+   * @throws JsonParseException if an object has a field twice, of which a tree would keep one
+   */
+  public static JsonNode uniqueTree(JsonParser in) throws IOException {
+    return UNIQUE_TREES.deserialize(in, ((DataParser) in).context());
+  }
+
+  @SuppressWarnings("serial")
+  private static final class UniqueTrees extends JsonNodeDeserializer {
+    @Override
+    protected void _handleDuplicateField(
+        JsonParser in,
+        DeserializationContext context,
+        JsonNodeFactory nodes,
+        String name,
+        ObjectNode object,
+        JsonNode first,
+        JsonNode second)
+        throws IOException {
+      throw new JsonParseException(in, "field '%s' is given twice".formatted(name));
+    }
+  }
+
   private static final class DataParser extends JsonParserDelegate {
+    private @Nullable DeserializationContext context;
+
     /** The digits that the exponents of large numbers may still add. */
     private long expansionLeft = EXPANSION_MAX;
 
@@ -137,6 +183,22 @@ public final class ExactJson {
 
     DataParser(JsonParser parser) {
       super(parser);
+    }
+
+    /** An {@code ObjectReader} would create a context for each part that it reads. */
+    private DeserializationContext context() {
+      if (context == null) {
+        context =
+            ((DefaultDeserializationContext) DATA.getDeserializationContext())
+                .createInstance(DATA.getDeserializationConfig(), this, null);
+      }
+      return context;
+    }
+
+    /** Only the delegate recognizes an expected name without creating a string. */
+    @Override
+    public boolean nextFieldName(SerializableString expected) throws IOException {
+      return delegate.nextFieldName(expected);
     }
 
     private void countTrailingZeros() throws IOException {

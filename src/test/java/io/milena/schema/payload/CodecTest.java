@@ -73,6 +73,25 @@ class CodecTest {
   }
 
   @Test
+  void avroFieldsMayComeInAnyOrder() throws Exception {
+    Codec codec = codec("AVRO", ORDER);
+    assertThat(codec.fromJson("{\"next\":null,\"id\":1,\"\\u006eote\":\"a\"}"))
+        .isEqualTo(codec.fromJson("{\"id\":1,\"note\":\"a\",\"tags\":{},\"next\":null}"))
+        .isEqualTo(hex("020202610000"));
+  }
+
+  @Test
+  void avroRejectsWhatItWouldDropOrReplace() throws Exception {
+    Codec codec = codec("AVRO", ORDER);
+    rejected(() -> codec.fromJson("{\"id\":1,\"id\":2}"), "field 'id' is given twice");
+    rejected(
+        () -> codec.fromJson("{\"note\":null,\"id\":1,\"note\":\"\"}"), "'note' is given twice");
+    rejected(() -> codec.fromJson("{\"id\":1,\"tags\":{\"a\":[],\"a\":[]}}"), "'a' is given twice");
+    rejected(() -> codec.fromJson("{\"id\":1,\"note\":\"\\ud83d\"}"), "$.note: unpaired surrogate");
+    rejected(() -> codec.fromJson("{\"id\":1,\"tags\":{\"\\ude00\":[]}}"), "low surrogate");
+  }
+
+  @Test
   void avroMatchesAvroLibraryAndKeepsEveryDigit() throws Exception {
     AvroCodec codec = (AvroCodec) codec("AVRO", ORDER);
     byte[] payload =

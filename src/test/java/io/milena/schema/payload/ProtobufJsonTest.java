@@ -177,6 +177,10 @@ class ProtobufJsonTest {
           {"firstName":"a","first_name":"b"}  | is given twice
           {"x":"a","y":{}}                    | oneof that already has a value
           {"u":{"1":{},"1.0":{}}}             | is given twice
+          {"v":{"a":"","a":""}}               | is given twice
+          {"firstName":"a\\ud83d"}            | unpaired surrogate
+          {"v":{"\\ude00":""}}                | low surrogate
+          {"free":["\\ud83d"]}                | unpaired surrogate
           {"r":[null]}                        | cannot be null
           {"free":{"a":[9007199254740993]}}   | would be rounded
           {"at":"2026-01-31 12:00:00"}        | a time with a zone
