@@ -111,7 +111,12 @@ class MalformedRequestsTest {
         raw("#1257: a blank chunk size", CHUNKED + CHUNK + " \r\n\r\n", 400),
         raw("#1257: a padded chunk size", CHUNKED + CHUNK + "0 \r\n\r\n", 200, 200),
         raw("#528: a chunk size that wraps", CHUNKED + "10000000000000019\r\n" + RECORDS, 400),
-        raw("#528: a chunk above the limit", CHUNKED + "7fffffff\r\n" + RECORDS, 400),
+        raw("#528: a chunk above the limit", CHUNKED + "80000000\r\n" + RECORDS, 400),
+        raw(
+            "a chunk of 2 MiB",
+            CHUNKED + "200000\r\n" + " ".repeat(2 << 20) + "\r\n" + CHUNK + END,
+            200,
+            200),
         // Chunks are not retained, and an upload of records may have any number of them.
         raw("#1195: many chunks", CHUNKED + "1\r\n \r\n".repeat(100_001) + CHUNK + END, 200, 200),
         get("#575: an error without a message", "Content-Type: a/b; charset=\"\"", 200, 200),

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * Follows the HTTP/1.1 requests in the bytes of one connection (RFC 9112), and releases only bytes
  * whose size and framing it has checked. A head is released when it is complete, and never together
  * with a part of another request, so Akka HTTP parses one request at a time and holds no incomplete
- * head. This class does no I/O and is not thread-safe.
+ * head. Large chunks are split, because it also holds each chunk until that is complete. This class
+ * does no I/O and is not thread-safe.
  */
 final class RequestFraming {
 
@@ -29,12 +30,15 @@ final class RequestFraming {
 
   private static final int TLS_HANDSHAKE_RECORD = 0x16;
   private static final byte[] NOTHING = {};
+  private static final ByteString CRLF = ByteString.fromString("\r\n");
 
   private enum State {
     HEAD,
     BODY,
     CHUNK_SIZE,
     CHUNK_DATA,
+    /** Within a chunk whose data is released as several chunks, without its own size line. */
+    LARGE_CHUNK_DATA,
     CHUNK_END,
     TRAILER,
     UPGRADED
@@ -97,12 +101,27 @@ final class RequestFraming {
     if (failure != null && checked == released) {
       throw failure;
     }
-    ByteString piece = ByteString.fromArrayUnsafe(buffer, released, checked - released);
+    ByteString piece =
+        state == State.LARGE_CHUNK_DATA && checked == released
+            ? splitChunk()
+            : ByteString.fromArrayUnsafe(buffer, released, checked - released);
     released = checked;
     if (end == released || (piece.isEmpty() && released > 0)) {
       moveTo(unreleasedBytes());
     }
     return piece;
+  }
+
+  /** Returns the next data of a large chunk as a chunk. The last one gets the original's CRLF. */
+  private ByteString splitChunk() {
+    int from = scanned;
+    skipData();
+    if (scanned == from) {
+      return ByteString.emptyByteString();
+    }
+    return ByteString.fromString(Integer.toHexString(scanned - from) + "\r\n")
+        .concat(ByteString.fromArrayUnsafe(buffer, from, scanned - from))
+        .concat(remaining > 0 ? CRLF : ByteString.emptyByteString());
   }
 
   /** Releases all further bytes unchecked, because the connection has switched protocols. */
@@ -146,7 +165,7 @@ final class RequestFraming {
   }
 
   private void scan() throws FramingException {
-    while (scanned < end && checked - released < PIECE_BYTES) {
+    while (scanned < end && checked - released < PIECE_BYTES && state != State.LARGE_CHUNK_DATA) {
       if (state == State.BODY || state == State.CHUNK_DATA || state == State.UPGRADED) {
         skipData();
       } else if (scanLine()) {
@@ -216,7 +235,11 @@ final class RequestFraming {
       head = new RequestHead(buffer, from, to);
     } else if (state == State.CHUNK_SIZE) {
       remaining = chunkSize(from, to);
-      accept(remaining == 0 ? State.TRAILER : State.CHUNK_DATA);
+      if (remaining > PIECE_BYTES) {
+        state = State.LARGE_CHUNK_DATA;
+      } else {
+        accept(remaining == 0 ? State.TRAILER : State.CHUNK_DATA);
+      }
     } else if (state == State.CHUNK_END) {
       if (to > from) {
         throw new FramingException(400, "a chunk is longer than its size");

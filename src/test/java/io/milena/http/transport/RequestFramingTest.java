@@ -127,6 +127,32 @@ class RequestFramingTest {
     assertThat(frame(CHUNKED + "1\r\nab\r\n", 1_000)).containsExactly(CHUNKED + "1\r\na", "400");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 7, 16_384, 1_000_000})
+  void splitsALargeChunk(int readBytes) {
+    String data = "0123456789".repeat(5_000);
+    String input = CHUNKED + "1\r\na\r\nc350;b\r\n" + data + "\r\n0\r\n\r\n" + GET;
+
+    String released = String.join("", frame(input, readBytes));
+
+    assertThat(released).startsWith(CHUNKED).endsWith("\r\n0\r\n\r\n" + GET);
+    String[] lines = released.substring(CHUNKED.length()).split("\r\n", -1);
+    StringBuilder body = new StringBuilder();
+    for (int i = 0; !lines[i].equals("0"); i += 2) {
+      assertThat(Integer.parseInt(lines[i], 16))
+          .isEqualTo(lines[i + 1].length())
+          .isLessThanOrEqualTo(16_384);
+      body.append(lines[i + 1]);
+    }
+    assertThat(body.toString()).isEqualTo("a" + data);
+    assertThat(framing.bufferBytes()).isZero();
+  }
+
+  @Test
+  void rejectsALargeChunkThatIsLongerThanItsSize() {
+    assertThat(frame(CHUNKED + "8000\r\n" + "a".repeat(0x8001) + "\r\n", 1_000)).endsWith("400");
+  }
+
   @Test
   void releasesAnyBytesAfterAnUpgrade() throws Exception {
     framing.add((GET + "\0\1").getBytes(ISO_8859_1));
