@@ -259,6 +259,7 @@ public final class ConsumeCommand implements Callable<Integer> {
       } else {
         takeJobs(shareGroup, format, out, isDone);
       }
+      csv.warnAboutMissingFields(output::warning);
     } catch (WakeupException _) {
       // Interrupted. The printed records have been committed, and the consumer has left the group.
     } catch (ConsumeLoop.OutputClosedException _) {

@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.utils.Utils;
 import picocli.CommandLine.Option;
@@ -45,6 +46,8 @@ final class CsvOutput {
       description = "Like --csv-fields, with only these fields, such as id,customer.city.")
   private List<String> columns = List.of();
 
+  private Supplier<List<String>> missingFields = List::of;
+
   /**
    * Returns whether the output is CSV.
    *
@@ -77,6 +80,9 @@ final class CsvOutput {
                   }
                 })
             : CsvExport.ofRecords(false, hasStored);
+    if (export instanceof FieldExport fields) {
+      missingFields = fields::missingFields;
+    }
     return new RecordFormat() {
       @Override
       public void write(ConsumerRecord<byte[], byte[]> record, OutputStream out)
@@ -93,5 +99,14 @@ final class CsvOutput {
         out.flush();
       }
     };
+  }
+
+  /** Reports the chosen columns that have stayed empty, because their names may be mistyped. */
+  void warnAboutMissingFields(Consumer<String> warnings) {
+    for (String path : missingFields.get()) {
+      warnings.accept(
+          "no record has the field %s, so its column is empty: --csv-fields shows all fields"
+              .formatted(Excerpts.quote(path)));
+    }
   }
 }

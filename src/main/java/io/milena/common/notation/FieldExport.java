@@ -60,6 +60,7 @@ public final class FieldExport implements CsvExport {
   private final boolean marksTransactions;
   private final Consumer<String> lateFields;
   private final Map<String, Integer> columns = new LinkedHashMap<>();
+  private final Map<String, Boolean> isFound = new LinkedHashMap<>();
   private final List<CsvRecord> first = new ArrayList<>();
   private StringBuilder text = new StringBuilder();
   private int firstSize;
@@ -154,6 +155,14 @@ public final class FieldExport implements CsvExport {
     return taken;
   }
 
+  /** Returns the chosen fields that no record has had so far, or none before the first record. */
+  public List<String> missingFields() {
+    return isFound.entrySet().stream()
+        .filter(each -> !each.getValue())
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
   private void writeHeadings(List<String> fields) {
     List<String> headings = new ArrayList<>(fields);
     headings.addAll(ORIGIN);
@@ -178,7 +187,11 @@ public final class FieldExport implements CsvExport {
     }
     if (!chosen.isEmpty()) {
       ByteBuffer json = ByteBuffer.wrap(Utils.utf8(value.text()));
-      chosen.forEach(field -> cells.add(cell(field.path(), field.find(json), types)));
+      for (FieldCondition field : chosen) {
+        ByteBuffer found = field.find(json);
+        isFound.merge(field.path(), found != null, Boolean::logicalOr);
+        cells.add(cell(field.path(), found, types));
+      }
     }
     if (chosen.isEmpty() ? fields == null : !value.text().stripLeading().startsWith("{")) {
       types.put(OTHER, value.isNull() ? NULL : value.format());

@@ -363,6 +363,15 @@ class FilesTest {
     assertThat(consume("--format", "%S %s\\n")).isEqualTo(values).contains("\n-1 ");
   }
 
+  @Test
+  void mistypedColumnIsReported() throws IOException {
+    produce("-itext", "{\"id\":1}\n{\"city\":null}\n");
+
+    assertThat(consume("--columns", "id,city,cty")).contains("id,city,cty,");
+
+    assertThat(err.toString()).containsOnlyOnce("no record has the field").contains("cty");
+  }
+
   /** Removes a column of an export that has no line breaks in its cells. */
   private static String without(String export, String heading) {
     int index = List.of(export.lines().findFirst().orElseThrow().split(",")).indexOf(heading);
