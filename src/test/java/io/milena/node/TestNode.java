@@ -6,6 +6,7 @@ import io.milena.common.budget.NodeMemory;
 import io.milena.feature.Feature;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.network.handler.ApiHandler;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartOptions;
@@ -143,6 +144,12 @@ public final class TestNode implements AutoCloseable {
   /** Returns whether this node's metadata contains the topic. */
   public boolean knows(String topic) {
     return image().topic(topic) != null;
+  }
+
+  /** Starts a new epoch of the same leader for a topic's first partition. */
+  public void raiseLeaderEpoch(String topic) throws Exception {
+    ReplicaSetImage set = image().replicaSetOf(image().topic(topic).partitions().get(0));
+    submit(new MetadataCommand.RaiseLeaderEpoch(set.id(), set.leaderEpoch() + 1));
   }
 
   /** Returns this node's current metadata. */

@@ -113,6 +113,31 @@ class ShareConsumerTest {
     }
   }
 
+  @Test
+  void jobInProgressKeepsItsLockInANewEpochOfTheSameLeader() throws Exception {
+    TestShareGroup queue = queue("epoch", Map.of("share.record.lock.duration.ms", "600000"));
+    queue.produce(List.of(queue.job("a", "held")));
+    try (var slow = queue.consumer(Map.of());
+        var other = queue.consumer(Map.of())) {
+      ConsumerRecord<String, String> held = take(slow).getFirst();
+
+      node.raiseLeaderEpoch("epoch");
+      queue.produce(List.of(queue.job("b", "later")));
+
+      assertThat(accept(other, 1)).containsExactly("later");
+      slow.acknowledge(held);
+      assertThat(slow.commitSync().values()).containsExactly(Optional.empty());
+    }
+
+    // The stored state, which this change reloads, has both acceptances.
+    TestShareGroup.configure(
+        admin, ConfigResource.Type.GROUP, "epoch", Map.of("share.order", "key"));
+    queue.produce(List.of(queue.job("c", "last")));
+    try (var next = queue.consumer(Map.of())) {
+      assertThat(accept(next, 1)).containsExactly("last");
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({"2, 2", "6, 3"})
   void idleWorkerGetsTheJobsOfAllPartitionsWhileTheOthersAreBusy(int partitions, int workers)

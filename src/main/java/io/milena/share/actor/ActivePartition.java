@@ -55,6 +55,12 @@ final class ActivePartition {
   private final LogScanner scanner;
   private final DeadLetterRelay deadLetters;
   private ShareGroupConfig config;
+
+  /** The leader epoch and the log end offset of the latest view. */
+  private int leaderEpoch;
+
+  private long logEndOffset;
+  private boolean needsReopening;
   private boolean isWriting;
   private boolean isFenced;
   private Errors readError = Errors.NONE;
@@ -65,7 +71,8 @@ final class ActivePartition {
   private Future<?> download = CompletableFuture.completedFuture(null);
 
   /**
-   * @param requestedAt the time at which the state was requested
+   * @param view the view with which the state was requested
+   * @param requestedAt the time of that request
    * @param actor runs a task in the actor
    */
   ActivePartition(
@@ -74,6 +81,7 @@ final class ActivePartition {
       Replica replica,
       ShareStateWriter writer,
       ShareState state,
+      ReplicaView view,
       Moment requestedAt,
       Executor actor) {
     this.environment = environment;
@@ -82,6 +90,8 @@ final class ActivePartition {
     this.writer = writer;
     this.actor = actor;
     this.stateEpoch = state.stateEpoch();
+    this.leaderEpoch = view.leaderEpoch();
+    this.logEndOffset = view.log().logEndOffset();
     this.config = environment.configs().of(key.groupId()).share();
     this.partition = new SharePartition(state, config, StateLimits.DEFAULT, requestedAt);
     this.scanner =
@@ -96,8 +106,8 @@ final class ActivePartition {
   }
 
   /**
-   * Applies the current settings, log start offset and time. Returns false if the state must be
-   * loaded again.
+   * Applies the current leader epoch, settings, log start offset and time. Returns false if the
+   * state must be loaded again.
    */
   boolean refresh(ReplicaView view, Moment now) {
     ShareGroupConfig current = environment.configs().of(key.groupId()).share();
@@ -105,7 +115,7 @@ final class ActivePartition {
       config = current;
       partition.configure(current);
     }
-    if (isFenced || partition.needsReload()) {
+    if (isFenced || partition.needsReload() || !follow(view)) {
       return false;
     }
     if (now.monotonicMs() >= readRetryAtMs) {
@@ -117,6 +127,22 @@ final class ActivePartition {
     }
     partition.onLogStart(view.log().logStartOffset());
     partition.advance(now);
+    return true;
+  }
+
+  /**
+   * Continues in a new leader epoch, unless the log has been truncated. An epoch also begins when
+   * replica sets split or merge, and a reload would then repeat the jobs that are in progress.
+   */
+  private boolean follow(ReplicaView view) {
+    if (view.leaderEpoch() != leaderEpoch) {
+      if (LogHistories.of(view).endOf(leaderEpoch) < logEndOffset) {
+        return false;
+      }
+      leaderEpoch = view.leaderEpoch();
+      needsReopening = true;
+    }
+    logEndOffset = view.log().logEndOffset();
     return true;
   }
 
@@ -280,24 +306,35 @@ final class ActivePartition {
     if (isWriting) {
       return;
     }
+    // The next leader would drop what is written in one epoch about the records of a later one.
+    if (needsReopening) {
+      needsReopening = false;
+      await(writer.reopen(leaderEpoch, LogHistories.of(view)), () -> {});
+      return;
+    }
     confirmations.onWriteStarted();
     StateWrite write = partition.nextWrite(now);
     if (write == null) {
       confirmations.onWritten(); // Renewals change nothing that is stored.
       return;
     }
-    isWriting = true;
-    var _ =
-        writer
-            .write(write.startOffset(), write.ranges(), partition.skipped())
-            .whenCompleteAsync((_, failure) -> onWritten(failure), actor);
+    await(
+        writer.write(write.startOffset(), write.ranges(), partition.skipped()),
+        () -> {
+          partition.onWritten(environment.now());
+          confirmations.onWritten();
+        });
   }
 
-  private void onWritten(@Nullable Throwable failure) {
+  private void await(CompletableFuture<Void> call, Runnable onSuccess) {
+    isWriting = true;
+    var _ = call.whenCompleteAsync((_, failure) -> onResponse(failure, onSuccess), actor);
+  }
+
+  private void onResponse(@Nullable Throwable failure, Runnable onSuccess) {
     if (failure == null) {
       isWriting = false;
-      partition.onWritten(environment.now());
-      confirmations.onWritten();
+      onSuccess.run();
     } else {
       LOG.info(
           "Share group {} reloads its state of {}: {}",

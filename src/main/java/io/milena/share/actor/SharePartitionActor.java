@@ -28,9 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns one share-partition for one leader epoch. It loads the state, passes requests to the {@link
- * ActivePartition}, and wakes the requests that wait for records. Whenever the state in memory may
- * be wrong, the actor stops, and the next request starts a new one from the stored state.
+ * Owns one share-partition while this node leads it. It loads the state, passes requests to the
+ * {@link ActivePartition}, and wakes the requests that wait for records. Whenever the state in
+ * memory may be wrong, the actor stops, and the next request starts a new one from the stored
+ * state.
  */
 final class SharePartitionActor {
 
@@ -57,7 +58,7 @@ final class SharePartitionActor {
   private final String budgetUser;
 
   private final Replica replica;
-  private final int leaderEpoch;
+  private final int firstLeaderEpoch;
   private final ActorRef<ShareCommand> self;
   private final TimerScheduler<ShareCommand> timers;
 
@@ -100,7 +101,7 @@ final class SharePartitionActor {
     this.key = key;
     this.budgetUser = "group " + key.groupId();
     this.replica = replica;
-    this.leaderEpoch = replica.clientView().leaderEpoch();
+    this.firstLeaderEpoch = replica.clientView().leaderEpoch();
     this.self = self;
     this.timers = timers;
     this.lastRequestMs = environment.now().monotonicMs();
@@ -165,8 +166,9 @@ final class SharePartitionActor {
     ReplicaView view = replica.clientView();
     if (!isClosed
         && (view.role() != ReplicaRole.LEADER
-            || view.leaderEpoch() != leaderEpoch
-            || (active != null && !active.refresh(view, now)))) {
+            || (active == null
+                ? view.leaderEpoch() != firstLeaderEpoch
+                : !active.refresh(view, now)))) {
       close();
     }
     return view;
@@ -368,7 +370,7 @@ final class SharePartitionActor {
       schedule(openAtMs - now.monotonicMs(), now);
       return;
     }
-    ShareStateWriter opening = environment.store().writer(key, leaderEpoch);
+    ShareStateWriter opening = environment.store().writer(key, firstLeaderEpoch);
     writer = opening;
     isLoadRequested = false;
     var _ =
@@ -379,7 +381,7 @@ final class SharePartitionActor {
                   if (failure == null) {
                     ActivePartition opened =
                         new ActivePartition(
-                            environment, key, replica, opening, state, now, this::execute);
+                            environment, key, replica, opening, state, view, now, this::execute);
                     active = opened;
                     limitMemory(opened);
                     applyMeasuring();

@@ -22,7 +22,7 @@ public record LogHistory(List<EpochStart> epochs, long highWatermark) {
    * Returns the offset from which all records were or will be written after a leader epoch, or
    * {@link Long#MAX_VALUE} if that is unknown.
    */
-  long endOf(int leaderEpoch) {
+  public long endOf(int leaderEpoch) {
     return epochs.stream()
         .filter(epoch -> epoch.leaderEpoch() > leaderEpoch)
         .mapToLong(EpochStart::offset)

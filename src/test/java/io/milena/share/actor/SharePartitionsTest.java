@@ -203,6 +203,11 @@ class SharePartitionsTest {
     }
 
     @Override
+    public CompletableFuture<Void> reopen(int leaderEpoch, LogHistory log) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public CompletableFuture<Void> write(long start, List<StateRange> ranges, SkipCounts skipped) {
       return completedFuture(null);
     }
