@@ -108,8 +108,8 @@ public final class ProduceEndpoint {
 
   /** The response has the status of the first failure, so that a client cannot overlook it. */
   private static HttpResponse response(String topic, List<ProduceResult> results) {
-    List<ProduceResult> failed =
-        results.stream().filter(result -> result.error() != Errors.NONE).toList();
+    List<ProduceResult> failed = new ArrayList<>(results);
+    failed.removeIf(result -> result.error() == Errors.NONE);
     int status = 200;
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JsonGenerator json = Responses.JSON.createGenerator((OutputStream) bytes)) {

@@ -138,10 +138,13 @@ public final class RecordProducer {
       List<NewRecord> records,
       Map<Integer, PartitionBatches> lots,
       ProduceResult[] outcomes) {
-    return lots.values().stream().noneMatch(lot -> round < lot.batches.size())
-        ? CompletableFuture.completedFuture(null)
-        : send(topic, records, lots, round, outcomes)
+    for (PartitionBatches lot : lots.values()) {
+      if (round < lot.batches.size()) {
+        return send(topic, records, lots, round, outcomes)
             .thenCompose(_ -> sendFrom(round + 1, topic, records, lots, outcomes));
+      }
+    }
+    return CompletableFuture.completedFuture(null);
   }
 
   private static int partition(NewRecord record, int partitions, int any) {
@@ -216,8 +219,8 @@ public final class RecordProducer {
 
   private InFlightBatch sending(
       int partition, List<Integer> indexes, Lanes.Lane lane, List<NewRecord> records, long now) {
-    SimpleRecord[] batch =
-        indexes.stream().map(index -> simple(records.get(index), now)).toArray(SimpleRecord[]::new);
+    SimpleRecord[] batch = new SimpleRecord[indexes.size()];
+    Arrays.setAll(batch, i -> simple(records.get(indexes.get(i)), now));
     return new InFlightBatch(
         indexes,
         lane,

@@ -30,6 +30,9 @@ final class RejectedBatch {
       int half = records.size() / 2;
       return List.of(records.subList(0, half), records.subList(half, records.size()));
     }
+    if (response.recordErrors().isEmpty()) {
+      return List.of();
+    }
     Set<Integer> atFault = new HashSet<>();
     response.recordErrors().forEach(each -> atFault.add(each.batchIndex()));
     List<Integer> valid = new ArrayList<>();
@@ -38,7 +41,7 @@ final class RejectedBatch {
         valid.add(records.get(i));
       }
     }
-    return atFault.isEmpty() || valid.isEmpty() ? List.of() : List.of(valid);
+    return valid.isEmpty() ? List.of() : List.of(valid);
   }
 
   /** Returns the error message for a record, preferring its own to that of the batch. */

@@ -125,9 +125,11 @@ final class RequestHead {
   }
 
   private void setLength(String value) throws FramingException {
-    if (value.isEmpty()
-        || value.length() > LENGTH_DIGITS_MAX
-        || !value.chars().allMatch(each -> each >= '0' && each <= '9')) {
+    boolean isNumber = !value.isEmpty() && value.length() <= LENGTH_DIGITS_MAX;
+    for (int i = 0; isNumber && i < value.length(); i++) {
+      isNumber = value.charAt(i) >= '0' && value.charAt(i) <= '9';
+    }
+    if (!isNumber) {
       throw invalid("Content-Length must be a number of at most " + LENGTH_DIGITS_MAX + " digits");
     }
     long length = Long.parseLong(value);
