@@ -16,8 +16,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -115,6 +117,8 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
         null);
   }
 
+  private record Found(int id, @Nullable UUID guid, Optional<DataDecoder.Schema> schema) {}
+
   private final class Part {
     private final boolean isKey;
     private final DataDecoder decoder = new DataDecoder(this::find);
@@ -122,6 +126,7 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
     private final Set<String> missed = new HashSet<>();
     private final DataFormat format;
     private final Set<String> warned = new HashSet<>();
+    private volatile @Nullable Found latest;
 
     Part(boolean isKey, DataFormat format) {
       this.isKey = isKey;
@@ -169,7 +174,19 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
       }
     }
 
-    private synchronized Optional<DataDecoder.Schema> find(Envelope envelope) {
+    /** Most records have the schema of the one before, which the threads share without a lock. */
+    private Optional<DataDecoder.Schema> find(Envelope envelope) {
+      Found known = latest;
+      if (known == null
+          || known.id() != envelope.id()
+          || !Objects.equals(known.guid(), envelope.guid())) {
+        known = new Found(envelope.id(), envelope.guid(), lookUp(envelope));
+        latest = known;
+      }
+      return known.schema();
+    }
+
+    private synchronized Optional<DataDecoder.Schema> lookUp(Envelope envelope) {
       return envelope.isPlausible() && !missed.contains(envelope.schema())
           ? Optional.of(DataDecoder.Schema.of(schemas.get(envelope, this::fetch)))
           : Optional.empty();

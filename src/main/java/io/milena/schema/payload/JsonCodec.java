@@ -49,8 +49,9 @@ record JsonCodec(
   public String toJson(byte[] payload) {
     String json = text(ByteBuffer.wrap(payload));
     var _ = JsonPayload.read(json, ExactJson::skipData);
-    // In JSON, line breaks occur only between tokens.
-    String line = json.replace('\n', ' ').replace('\r', ' ').strip();
+    // In JSON, line breaks occur only between tokens. Unlike replace, indexOf is vectorized.
+    boolean hasBreaks = json.indexOf('\n') >= 0 || json.indexOf('\r') >= 0;
+    String line = (hasBreaks ? json.replace('\n', ' ').replace('\r', ' ') : json).strip();
     return isReadable ? ReadableJson.show(line, type) : line;
   }
 

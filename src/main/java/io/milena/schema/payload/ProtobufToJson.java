@@ -166,7 +166,7 @@ final class ProtobufToJson {
           case FLOAT -> in.readFloat();
           case DOUBLE -> in.readDouble();
           case BOOL -> in.readBool();
-          case STRING -> JsonCodec.text(in.readByteBuffer());
+          case STRING -> in.readStringRequireUtf8();
           case BYTES -> in.readBytes();
           case MESSAGE -> Encoded.of(in.readBytes());
           case GROUP -> Encoded.of(group(part, in));

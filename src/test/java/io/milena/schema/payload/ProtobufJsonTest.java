@@ -228,6 +228,6 @@ class ProtobufJsonTest {
     assertThatThrownBy(() -> codec.toJson(new byte[0])).hasMessage("M.e is required but missing");
     assertThat(codec.toJson(HexFormat.of().parseHex("0807"))).isEqualTo("{\"e\":7}");
     assertThatThrownBy(() -> codec.toJson(HexFormat.of().parseHex("08011201ff")))
-        .hasMessageContaining("not valid UTF-8");
+        .hasMessageContaining("invalid UTF-8");
   }
 }
