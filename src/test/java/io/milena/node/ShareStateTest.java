@@ -81,12 +81,6 @@ class ShareStateTest {
     assertThatThrownBy(() -> old.write(10, List.of(), SKIPPED).get())
         .hasCauseInstanceOf(FencedLeaderEpochException.class);
 
-    current.reopen(2, LogHistory.UNKNOWN).get();
-    current.write(6, List.of(), SKIPPED).get();
-    assertThat(other.summary(key).get()).isEqualTo(new ShareStateSummary(1, 2, 6, 2, SKIPPED));
-    assertThatThrownBy(() -> old.reopen(2, LogHistory.UNKNOWN).get())
-        .hasCauseInstanceOf(FencedStateEpochException.class);
-
     one.reset(key, 3, 0).get();
     assertThat(other.read(key).get()).isEqualTo(new ShareState(3, 0, List.of()));
     assertThatThrownBy(() -> current.write(10, List.of(), SKIPPED).get())

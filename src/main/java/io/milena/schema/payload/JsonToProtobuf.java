@@ -120,7 +120,6 @@ final class JsonToProtobuf {
     in.skipChildren().finishToken();
     String text =
         isBare ? in.getText() : json.substring(begin, (int) in.currentLocation().getCharOffset());
-    requireWellFormedStrings(text);
     DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
     try {
       JsonFormat.parser()
@@ -134,13 +133,6 @@ final class JsonToProtobuf {
           : new InvalidPayloadException(String.valueOf(wrong.getMessage()));
     }
     return message.buildPartial().toByteArray();
-  }
-
-  /** The library would write a question mark for an unpaired surrogate. */
-  private static void requireWellFormedStrings(String json) {
-    if (json.contains("\\u")) {
-      var _ = JsonPayload.utf8(JsonPayload.tree(json).toString());
-    }
   }
 
   private Object field(Field field) throws IOException {

@@ -181,7 +181,10 @@ final class ProtobufCheck {
    * also round a float, and drop the digits of a time after the ninth.
    */
   String json(Descriptor type, String text) {
-    JsonNode value = JsonPayload.tree(text);
+    JsonNode value = JsonPayload.read(text, ExactJson::uniqueTree);
+    if (text.contains("\\u")) {
+      var _ = JsonPayload.utf8(value.toString()); // The library would replace half of a character.
+    }
     json(type, value);
     return floats.stream().anyMatch(JsonNode::isDouble) ? withSignedZeros(value).toString() : text;
   }

@@ -31,13 +31,6 @@ public interface ShareStateWriter {
   CompletableFuture<ShareState> open(LogHistory log);
 
   /**
-   * Opens the state again for a later leader epoch of the same leader, which keeps what it has in
-   * memory. It fails with {@code FencedStateEpochException} if the state may have changed since
-   * this writer's last call.
-   */
-  CompletableFuture<Void> reopen(int leaderEpoch, LogHistory log);
-
-  /**
    * Overwrites the given offsets, with later ranges taking precedence, and discards everything
    * below the start offset. It completes once the change is replicated, and flushed if the topic
    * has {@code durability=fsync}. It fails with {@code PolicyViolationException}, without any

@@ -181,6 +181,7 @@ class ProtobufJsonTest {
           {"firstName":"a\\ud83d"}            | unpaired surrogate
           {"v":{"\\ude00":""}}                | low surrogate
           {"free":["\\ud83d"]}                | unpaired surrogate
+          {"free":{"a":1,"a":2}}              | is given twice
           {"r":[null]}                        | cannot be null
           {"free":{"a":[9007199254740993]}}   | would be rounded
           {"at":"2026-01-31 12:00:00"}        | a time with a zone

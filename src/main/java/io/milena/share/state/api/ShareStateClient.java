@@ -240,7 +240,7 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
   private final class Writer implements ShareStateWriter {
 
     private final SharePartitionKey key;
-    private int leaderEpoch;
+    private final int leaderEpoch;
     private volatile @Nullable ShareStateResponse opened;
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
     private long sequence;
@@ -263,19 +263,6 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
                 new ShareStateResponse(
                     Errors.NONE, response.summary(), response.writerEpoch(), List.of());
             return response.state();
-          });
-    }
-
-    @Override
-    public synchronized CompletableFuture<Void> reopen(int newLeaderEpoch, LogHistory log) {
-      ShareStateResponse before = Objects.requireNonNull(opened, "the writer is not open");
-      leaderEpoch = newLeaderEpoch;
-      return open(log)
-          .thenAccept(state -> {
-            if (state.stateEpoch() != before.summary().stateEpoch()
-                || Objects.requireNonNull(opened).writerEpoch() != before.writerEpoch() + 1) {
-              throw Errors.FENCED_STATE_EPOCH.exception("The state was reset or opened meanwhile.");
-            }
           });
     }
 
