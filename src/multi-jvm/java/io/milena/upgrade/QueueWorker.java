@@ -17,8 +17,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * The only member of a share group. It fails if it receives a record again after the broker has
- * confirmed its acceptance.
+ * The only member of a share group. It fails if the brokers confirm the acceptance of a record
+ * twice, because they have then lost the first one. Receiving a record after its confirmation
+ * proves nothing: the previous release drops its locks in each leader epoch, so a second copy may
+ * already be in the client's buffer. The acceptance of that copy is rejected.
  */
 final class QueueWorker {
 
@@ -43,9 +45,7 @@ final class QueueWorker {
     while (true) {
       ConsumerRecords<String, String> records = consumer.poll(Duration.ofMillis(100));
       for (ConsumerRecord<String, String> record : records) {
-        long number = AcknowledgedRecords.numberOf(record.value());
-        assertThat(confirmed.contains(number)).as("%s was already accepted", record).isFalse();
-        received.add(number);
+        received.add(AcknowledgedRecords.numberOf(record.value()));
       }
       consumer
           .commitSync()
@@ -58,9 +58,13 @@ final class QueueWorker {
   }
 
   private void confirm(ConsumerRecords<String, String> records, TopicPartition partition) {
-    for (ConsumerRecord<String, String> record : records.records(partition)) {
-      confirmed.add(AcknowledgedRecords.numberOf(record.value()));
-    }
+    // One poll can return both copies, which share an acknowledgement.
+    List<Long> numbers =
+        records.records(partition).stream()
+            .map(record -> AcknowledgedRecords.numberOf(record.value()))
+            .toList();
+    assertThat(numbers).as("the accepted records of %s", partition).noneMatch(confirmed::contains);
+    confirmed.addAll(numbers);
   }
 
   /** Waits until the worker has received the records that a partition has acknowledged so far. */

@@ -60,7 +60,6 @@ final class ActivePartition {
   private int leaderEpoch;
 
   private long logEndOffset;
-  private boolean needsReopening;
   private boolean isWriting;
   private boolean isFenced;
   private Errors readError = Errors.NONE;
@@ -135,13 +134,13 @@ final class ActivePartition {
    * replica sets split or merge, and a reload would then repeat the jobs that are in progress.
    */
   private boolean follow(ReplicaView view) {
-    if (view.leaderEpoch() != leaderEpoch) {
-      if (LogHistories.of(view).endOf(leaderEpoch) < logEndOffset) {
-        return false;
-      }
-      leaderEpoch = view.leaderEpoch();
-      needsReopening = true;
+    if (view.log().logEndOffset() < logEndOffset
+        || (view.leaderEpoch() != leaderEpoch
+            && (LogHistories.of(view).endOf(leaderEpoch) < logEndOffset
+                || !writer.continueIn(view.leaderEpoch())))) {
+      return false;
     }
+    leaderEpoch = view.leaderEpoch();
     logEndOffset = view.log().logEndOffset();
     return true;
   }
@@ -306,35 +305,24 @@ final class ActivePartition {
     if (isWriting) {
       return;
     }
-    // The next leader would drop what is written in one epoch about the records of a later one.
-    if (needsReopening) {
-      needsReopening = false;
-      await(writer.reopen(leaderEpoch, LogHistories.of(view)), () -> {});
-      return;
-    }
     confirmations.onWriteStarted();
     StateWrite write = partition.nextWrite(now);
     if (write == null) {
       confirmations.onWritten(); // Renewals change nothing that is stored.
       return;
     }
-    await(
-        writer.write(write.startOffset(), write.ranges(), partition.skipped()),
-        () -> {
-          partition.onWritten(environment.now());
-          confirmations.onWritten();
-        });
-  }
-
-  private void await(CompletableFuture<Void> call, Runnable onSuccess) {
     isWriting = true;
-    var _ = call.whenCompleteAsync((_, failure) -> onResponse(failure, onSuccess), actor);
+    var _ =
+        writer
+            .write(write.startOffset(), write.ranges(), partition.skipped())
+            .whenCompleteAsync((_, failure) -> onWritten(failure), actor);
   }
 
-  private void onResponse(@Nullable Throwable failure, Runnable onSuccess) {
+  private void onWritten(@Nullable Throwable failure) {
     if (failure == null) {
       isWriting = false;
-      onSuccess.run();
+      partition.onWritten(environment.now());
+      confirmations.onWritten();
     } else {
       LOG.info(
           "Share group {} reloads its state of {}: {}",

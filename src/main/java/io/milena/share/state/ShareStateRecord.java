@@ -39,7 +39,12 @@ sealed interface ShareStateRecord extends CoordinatorRecord {
       int writerEpoch,
       long metadataIndex,
       long createdAtMs,
-      boolean isInLog) {}
+      boolean isInLog) {
+
+    Header inLeaderEpoch(int epoch) {
+      return new Header(stateEpoch, epoch, writerEpoch, metadataIndex, createdAtMs, isInLog);
+    }
+  }
 
   /**
    * Kafka's ShareSnapshot, which holds the complete state.

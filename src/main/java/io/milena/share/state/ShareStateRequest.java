@@ -43,6 +43,7 @@ public sealed interface ShareStateRequest extends CoordinatorRequest<ShareStateR
   /**
    * Changes the state.
    *
+   * @param leaderEpoch that of {@link Open}, or a later one of the same leader
    * @param writerEpoch the value from the response to {@link Open}
    * @param sequence numbers the writer's writes from 1, so that retries are recognized
    * @param requiresSync whether the in-sync replicas must flush the change

@@ -31,6 +31,14 @@ public interface ShareStateWriter {
   CompletableFuture<ShareState> open(LogHistory log);
 
   /**
+   * Makes the next writes in a later epoch of the same leader, whose log must still have all
+   * records. They are fenced if another leader has opened the state in between.
+   *
+   * @return false if the cluster's formats do not allow this, so that the state must be reloaded
+   */
+  boolean continueIn(int leaderEpoch);
+
+  /**
    * Overwrites the given offsets, with later ranges taking precedence, and discards everything
    * below the start offset. It completes once the change is replicated, and flushed if the topic
    * has {@code durability=fsync}. It fails with {@code PolicyViolationException}, without any

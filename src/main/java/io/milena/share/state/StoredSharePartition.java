@@ -292,7 +292,10 @@ final class StoredSharePartition implements CoordinatorStateMachine {
     long startOffset = isDuplicate ? ranges.startOffset() : write.startOffset();
     List<StateRange> changes = isDuplicate ? List.of() : write.ranges();
     SkipCounts newSkipped = skipped.max(write.skipped());
-    boolean isSnapshotDue = bytesSinceSnapshot + bytesOf(changes.size()) >= snapshotBytes();
+    // Without the later epoch, the next leader would take the records of that epoch for truncated.
+    boolean isSnapshotDue =
+        write.leaderEpoch() > current.leaderEpoch()
+            || bytesSinceSnapshot + bytesOf(changes.size()) >= snapshotBytes();
     // Each change adds at most two ranges: itself, and the end of a range that it splits.
     if (isSnapshotDue || exceedsLimit(ranges, 2L * changes.size())) {
       StateRanges changed = ranges.copy();
@@ -303,7 +306,8 @@ final class StoredSharePartition implements CoordinatorStateMachine {
       }
       if (isSnapshotDue) {
         append(
-            snapshot(current, newSequence, changed, newSkipped, now),
+            snapshot(
+                current.inLeaderEpoch(write.leaderEpoch()), newSequence, changed, newSkipped, now),
             write.requiresSync(),
             cause,
             out);

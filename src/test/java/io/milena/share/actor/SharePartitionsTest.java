@@ -203,7 +203,7 @@ class SharePartitionsTest {
     }
 
     @Override
-    public CompletableFuture<Void> reopen(int leaderEpoch, LogHistory log) {
+    public boolean continueIn(int leaderEpoch) {
       throw new UnsupportedOperationException();
     }
 

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Runs one stored share-partition with lost, duplicated and late requests, failed appends,
- * coordinator moves, compaction and unclean elections, and compares what each new writer reads with
- * a model.
+ * coordinator moves, compaction, new epochs and unclean elections, and compares what each new
+ * writer reads with a model.
  */
 class ShareStateSimulationTest {
 
@@ -120,7 +120,11 @@ class ShareStateSimulationTest {
       reset();
       for (int step = 0; step < 200; step++) {
         int choice = random.nextInt(100);
-        if (choice < 60) {
+        if (choice < 55) {
+          write();
+        } else if (choice < 60) {
+          leaderEpoch++; // The same leader continues, and its epoch has the following records.
+          history = historyFrom(random.nextLong(startOffset + 200));
           write();
         } else if (choice < 80) {
           deliverLate(late.get(random.nextInt(late.size())));
@@ -279,6 +283,7 @@ class ShareStateSimulationTest {
         leases.put(open.leaderEpoch(), leaseEndMs);
       } else if (response.error() == Errors.NONE
           && request instanceof ShareStateRequest.Write write) {
+        leases.headMap(write.leaderEpoch()).clear(); // They have ended, or are this leader's own.
         leases.put(write.leaderEpoch(), leaseEndMs);
       }
       return response;

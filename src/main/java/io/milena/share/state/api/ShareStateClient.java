@@ -8,6 +8,7 @@ import io.milena.common.Backoff;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -42,6 +43,9 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(10);
   private static final long RETRY_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
   private static final Backoff BACKOFF = new Backoff(10, 500);
+
+  /** The level of the formats from which every coordinator stores the leader epoch of a write. */
+  private static final int LATER_EPOCHS_LEVEL = 11;
 
   private final int nodeId;
   private final Coordinator coordinator;
@@ -240,7 +244,7 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
   private final class Writer implements ShareStateWriter {
 
     private final SharePartitionKey key;
-    private final int leaderEpoch;
+    private int leaderEpoch;
     private volatile @Nullable ShareStateResponse opened;
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
     private long sequence;
@@ -264,6 +268,15 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
                     Errors.NONE, response.summary(), response.writerEpoch(), List.of());
             return response.state();
           });
+    }
+
+    @Override
+    public synchronized boolean continueIn(int laterEpoch) {
+      if (ClusterFeatures.formats(metadata.image()) < LATER_EPOCHS_LEVEL) {
+        return false;
+      }
+      leaderEpoch = laterEpoch;
+      return true;
     }
 
     @Override
