@@ -73,7 +73,8 @@ record JsonCodec(
   }
 
   private void check(String json) {
-    JsonNode value = JsonPayload.tree(json);
+    // Of a repeated field, a reader might take the value that was not validated.
+    JsonNode value = JsonPayload.read(json, ExactJson::uniqueTree);
     long begin = clock.monotonicNanos();
     long[] polls = {0};
     Optional<String> fault =

@@ -127,9 +127,7 @@ final class JsonToProtobuf {
           .merge(new ProtobufCheck(codec.types(), budget).json(type, text), message);
     } catch (InvalidProtocolBufferException wrong) {
       throw type.getName().equals("Timestamp")
-          ? new InvalidPayloadException(
-              "a time with a zone such as \"2026-01-31T12:00:00Z\" expected, not "
-                  + Excerpts.of(text))
+          ? ProtobufCheck.notATimestamp(text)
           : new InvalidPayloadException(String.valueOf(wrong.getMessage()));
     }
     return message.buildPartial().toByteArray();
@@ -271,6 +269,7 @@ final class JsonToProtobuf {
     return switch (in.currentToken()) {
       case START_OBJECT -> "an object";
       case START_ARRAY -> "an array";
+      case VALUE_STRING -> Excerpts.quote(in.getText());
       default -> Excerpts.of(in.getText());
     };
   }

@@ -9,6 +9,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Timestamp;
 import com.google.protobuf.TypeRegistry;
 import com.google.protobuf.Value;
 import com.google.protobuf.WireFormat;
@@ -18,6 +19,8 @@ import io.milena.schema.data.Shape.Primitive;
 import io.milena.schema.type.ExactJson;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -221,6 +224,8 @@ final class ProtobufCheck {
         && FINER_THAN_NANOS.matcher(value.asText()).find()) {
       throw new InvalidPayloadException(
           Excerpts.of(value.asText()) + " is more precise than a nanosecond");
+    } else if (type.getFullName().equals(Timestamp.getDescriptor().getFullName())) {
+      requireTimestamp(value);
     } else {
       for (FieldDescriptor each : type.getFields()) {
         json(each, value.path(each.getName()));
@@ -230,6 +235,22 @@ final class ProtobufCheck {
       }
     }
     budget.leave();
+  }
+
+  /** The library would turn February 30 into March 2, and the month 31 into a later year. */
+  private static void requireTimestamp(JsonNode value) {
+    try {
+      if (!value.isNull() && !value.isMissingNode()) {
+        var _ = OffsetDateTime.parse(value.asText());
+      }
+    } catch (DateTimeParseException _) {
+      throw notATimestamp(value.toString());
+    }
+  }
+
+  static InvalidPayloadException notATimestamp(String json) {
+    return new InvalidPayloadException(
+        "a time with a zone such as \"2026-01-31T12:00:00Z\" expected, not " + Excerpts.of(json));
   }
 
   private static boolean isWrapper(Descriptor type) {

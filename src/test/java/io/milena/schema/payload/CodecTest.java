@@ -12,6 +12,7 @@ import io.milena.common.Clock;
 import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.ReferencedSchema;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +90,16 @@ class CodecTest {
     rejected(() -> codec.fromJson("{\"id\":1,\"tags\":{\"a\":[],\"a\":[]}}"), "'a' is given twice");
     rejected(() -> codec.fromJson("{\"id\":1,\"note\":\"\\ud83d\"}"), "$.note: unpaired surrogate");
     rejected(() -> codec.fromJson("{\"id\":1,\"tags\":{\"\\ude00\":[]}}"), "low surrogate");
+  }
+
+  @Test
+  void repeatedFieldCannotHideAnInvalidValue() throws Exception {
+    Codec codec = codec("JSON", "{\"properties\":{\"id\":{\"type\":\"integer\"}}}");
+    String json = "{\"id\":\"x\",\"id\":1}";
+    byte[] stored = json.getBytes(StandardCharsets.UTF_8);
+    rejected(() -> codec.fromJson(json), "field 'id' is given twice");
+    rejected(() -> codec.validate(stored), "field 'id' is given twice");
+    assertThat(codec.toJson(stored)).isEqualTo(json);
   }
 
   @Test
