@@ -43,6 +43,11 @@ record CellTypes(
   private static final Pattern GROUPED = Pattern.compile("[-+]?[1-9]\\d{0,2}(,\\d{3})++(\\.\\d*)?");
   private static final Pattern DECIMAL_COMMA =
       Pattern.compile("-?(0|[1-9]\\d{0,2}(\\.\\d{3})++|[1-9]\\d*+),\\d++");
+
+  /** How a spreadsheet saves a number with 12 or more digits, of which it keeps six. */
+  private static final Pattern ROUNDED =
+      Pattern.compile("-?\\d([.,]\\d{1,5})?E\\+(1[1-9]|[2-9]\\d)");
+
   private static final Pattern COUNT = Pattern.compile("-?\\d+");
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
@@ -78,13 +83,15 @@ record CellTypes(
       return TextNode.valueOf(time(text, temporal, type));
     }
     if (type.logical() instanceof Decimal) {
-      return number(text, false);
+      return number(unrounded(text), false);
     }
     return switch (type.shape()) {
       case Shape.Primitive.BOOLEAN -> bool(text);
       case Shape.Primitive.ANY -> untyped(cell, text);
       case Shape.Primitive number when number.isNumber() ->
-          NOT_FINITE.contains(text) ? TextNode.valueOf(text) : number(text, number.isInteger());
+          NOT_FINITE.contains(text)
+              ? TextNode.valueOf(text)
+              : number(number.isInteger() ? unrounded(text) : text, number.isInteger());
       case Shape.Composite _, Shape.ArrayOf _, Shape.MapOf _ -> nested(text);
       default -> TextNode.valueOf(type.shape() instanceof Shape.Enumeration ? text : cell);
     };
@@ -124,7 +131,7 @@ record CellTypes(
     return switch (text.charAt(0)) {
       case 't', 'T', 'f', 'F' -> bool(text);
       case '[', '{', '"', 'n' -> checked(text);
-      default -> number(text, false);
+      default -> number(unrounded(text), false);
     };
   }
 
@@ -152,6 +159,15 @@ record CellTypes(
       case "false", "f", "no", "0" -> BooleanNode.FALSE;
       default -> throw new InputException(Excerpts.quote(text) + " is neither true nor false");
     };
+  }
+
+  private static String unrounded(String text) {
+    if (ROUNDED.matcher(text).matches()) {
+      throw new InputException(
+          "%s looks as if a spreadsheet has rounded it: format its column as a number or as text, and save the file again. If it is exact, write %s"
+              .formatted(Excerpts.quote(text), text.replace("E+", "e")));
+    }
+    return text;
   }
 
   private JsonNode number(String text, boolean isInteger) {

@@ -213,7 +213,7 @@ final class TableRecords {
     }
     throw new InputException(
         type.shape() instanceof Shape.Struct struct
-            ? "the schema has no field for the column %s, but only %s: rename it, add --ignore-column, or choose another Protobuf --message. If these are not the headings, see --skip-lines and --columns"
+            ? "the schema has no field for the column %s, but only %s: rename it or add --ignore-column, or with Protobuf choose another --message. If these are not the headings, see --skip-lines and --columns"
                 .formatted(
                     Excerpts.quote(heading),
                     Excerpts.list(struct.fields().stream().map(Field::name).toList()))

@@ -32,6 +32,8 @@ class CellTypesTest {
           FLOAT64 | ; | , | 1.234,5       | 1234.5
           FLOAT64 | ; | , | 1,234         | 1.234
           FLOAT64 | ; | . | 1,234.5       | 1234.5
+          FLOAT64 | , |   | 1.2346E+15    | 1.2346E+15
+          INT64   | , |   | 1.2346e15     | 1.2346e15
           BOOLEAN | , |   | FALSE         | false
           INSTANT | , |   | 1769860800000 | "1769860800000"
           """)
@@ -52,6 +54,8 @@ class CellTypesTest {
           FLOAT64 | ; | , | 12.5       | --decimal-separator
           FLOAT64 | , |   | 3d         | not a number
           FLOAT64 | , |   | -          | --null-marker
+          INT64   | , |   | 1.2346E+15 | spreadsheet
+          INT64   | ; | , | 1,5E+11    | spreadsheet
           BOOLEAN | , |   | maybe      | neither
           DATE    | , |   | 20260131   | ISO 8601
           INSTANT | , |   | 1769860800 | ISO 8601
