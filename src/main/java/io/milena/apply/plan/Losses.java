@@ -36,7 +36,14 @@ public final class Losses {
           Map.entry(
               GroupConfigDefinitions.DLQ_TOPIC,
               // A named topic gets no copy of a job unless that is enabled as well.
-              new Rule((_, _) -> true, DISCARDS)),
+              new Rule(
+                  (_, _) -> true,
+                  DISCARDS
+                      + ", unless a topic is named and "
+                      + GroupConfigDefinitions.DLQ_COPY_RECORD
+                      + " is true")),
+          unless(
+              GroupConfigDefinitions.SHARE_ORDER, "key", "the jobs of a key may run out of order"),
           unless(GroupConfigDefinitions.DLQ_COPY_RECORD, "true", DISCARDS));
 
   private Losses() {}
