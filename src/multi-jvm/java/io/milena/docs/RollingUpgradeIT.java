@@ -78,7 +78,7 @@ class RollingUpgradeIT {
     PageCommands page = pageFor(release);
     Host first = hosts.all().getFirst();
     first.run(page.next("tar"));
-    first.run(UpgradeLoad.JVM_VARIABLE + " " + page.next("prepare"));
+    first.run(page.next("prepare"));
     first.run("cp -a /opt/milena-%s /mnt/".formatted(release.version()));
     for (Host other : hosts.all().subList(1, hosts.all().size())) {
       other.run("cp -a /mnt/milena-%s /opt/".formatted(release.version()));

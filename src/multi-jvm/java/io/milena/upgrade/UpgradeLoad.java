@@ -25,13 +25,12 @@ public final class UpgradeLoad implements AutoCloseable {
   public static final List<String> NODE_SETTINGS =
       List.of("milena.tier.interval=5s", "log.retention.check.interval.ms=2000");
 
-  /** The nodes share two cores, so they use only the fast compiler. */
-  public static final String JVM_VARIABLE = "MILENA_OPTS=-XX:TieredStopAtLevel=1";
-
-  /** The environment of the nodes. */
+  /**
+   * The environment of the nodes. They keep their default JVM flags: without the optimizing
+   * compiler, TLS is 50 times slower, and one fetch holds up all connections of its event loop.
+   */
   public static final List<String> NODE_VARIABLES =
       List.of(
-          JVM_VARIABLE,
           "MILENA_TIER_SECRET=7c1fe08a5b3d9246e1a0c8f35d7b6e92a4f0813c",
           "AWS_REGION=us-east-1",
           "AWS_ACCESS_KEY_ID=" + S3Server.ACCESS_KEY,
