@@ -1,11 +1,14 @@
 package io.milena.metadata.placement;
 
+import io.milena.common.Durations;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
@@ -15,7 +18,9 @@ import java.util.stream.Collectors;
  * Determines which replica sets move automatically from a healthy leader to the desired one, which
  * is the preferred replica or the one that {@link LoadBalance} placed. A set moves only after the
  * desired leader has been in service and in sync for a while, because a node that still interprets
- * its code or copies a backlog would slow clients down. This class is not thread-safe.
+ * its code or copies a backlog would slow clients down. Its sets then return one after another,
+ * because each makes clients connect and coordinators load their state. This class is not
+ * thread-safe.
  */
 public final class LeaderBalance {
 
@@ -39,6 +44,9 @@ public final class LeaderBalance {
    * replica that cannot catch up does not keep it idle.
    */
   private static final int CATCH_UP_SETTLINGS_MAX = 30;
+
+  /** The time over which the sets of a node return, unless its settling time is shorter. */
+  private static final long SPREAD_NANOS_MAX = Duration.ofSeconds(10).toNanos();
 
   private final Settings settings;
   private final IntPredicate isPinned;
@@ -73,33 +81,44 @@ public final class LeaderBalance {
     if (!settings.enabled()) {
       return _ -> false;
     }
-    Set<Integer> settled = settled(image, nowNanos);
+    Set<Integer> due = due(image, nowNanos);
     Set<Integer> outOfBalance = outOfBalance(image);
     return setId -> {
       ReplicaSetImage set = image.replicaSets().get(setId);
       return set != null
           && !isPinned.test(setId)
-          && settled.contains(set.wantedLeader())
+          && due.contains(setId)
           && (set.isPlaced() || outOfBalance.contains(setId));
     };
   }
 
-  private Set<Integer> settled(MetadataImage image, long nowNanos) {
+  /** Returns the sets whose desired leaders have settled for long enough. */
+  private Set<Integer> due(MetadataImage image, long nowNanos) {
     uptimes.observe(image, node -> image.canLead(node.id()), nowNanos);
     Set<Integer> behind = catchingUp(image);
     inSyncTimes.observe(
         image, node -> image.canLead(node.id()) && !behind.contains(node.id()), nowNanos);
     long settlingNanos = settings.settling().toNanos();
-    Set<Integer> settled = new HashSet<>();
+    long catchUpNanos =
+        Durations.toNanos(settings.settling().multipliedBy(CATCH_UP_SETTLINGS_MAX).toMillis());
+    long spreadNanos = Math.min(settlingNanos, SPREAD_NANOS_MAX);
+    Map<Integer, List<ReplicaSetImage>> setsByLeader =
+        image.replicaSets().values().stream()
+            .sorted(Comparator.comparingInt(ReplicaSetImage::id))
+            .collect(Collectors.groupingBy(ReplicaSetImage::wantedLeader));
+    Set<Integer> due = new HashSet<>();
     for (NodeImage node : image.nodes().values()) {
       long inSyncNanos = nowNanos - inSyncTimes.since(node, nowNanos);
       long uptimeNanos = nowNanos - uptimes.since(node, nowNanos);
-      if (image.canLead(node.id())
-          && Math.max(inSyncNanos, uptimeNanos / CATCH_UP_SETTLINGS_MAX) >= settlingNanos) {
-        settled.add(node.id());
+      long settledNanos = Math.max(inSyncNanos - settlingNanos, uptimeNanos - catchUpNanos);
+      List<ReplicaSetImage> sets = setsByLeader.getOrDefault(node.id(), List.of());
+      for (int i = 0; i < sets.size() && image.canLead(node.id()); i++) {
+        if (settledNanos >= spreadNanos * i / sets.size()) {
+          due.add(sets.get(i).id());
+        }
       }
     }
-    return settled;
+    return due;
   }
 
   /** Returns the nodes that have a replica which is online, and behind a leader. */

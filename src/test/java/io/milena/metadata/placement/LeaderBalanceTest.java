@@ -87,7 +87,7 @@ class LeaderBalanceTest {
     LeaderBalance balance = balance(true, 10, 0);
     assertReturning(group, balance.check(group.image(), 5 * SECOND));
     assertReturning(group, balance.check(group.image(), 14 * SECOND));
-    assertReturning(group, balance.check(group.image(), 15 * SECOND), "t", "u");
+    assertReturning(group, balance.check(group.image(), 15 * SECOND), "t");
     group.fence(0);
     assertReturning(group, balance.check(group.image(), 16 * SECOND));
     group.start(0, Optional.empty());
@@ -97,7 +97,9 @@ class LeaderBalanceTest {
     rejoin(group, "u");
     assertReturning(group, balance.check(group.image(), 30 * SECOND));
     assertReturning(group, balance.check(group.image(), 39 * SECOND));
-    assertReturning(group, balance.check(group.image(), 40 * SECOND), "t", "u");
+    assertReturning(group, balance.check(group.image(), 40 * SECOND), "t");
+    assertReturning(group, balance.check(group.image(), 44 * SECOND), "t");
+    assertReturning(group, balance.check(group.image(), 45 * SECOND), "t", "u");
   }
 
   @Test
@@ -109,7 +111,8 @@ class LeaderBalanceTest {
     rejoin(group, "t");
     assertReturning(group, balance.check(group.image(), 0));
     assertReturning(group, balance.check(group.image(), 299 * SECOND));
-    assertReturning(group, balance.check(group.image(), 300 * SECOND), "t", "u");
+    assertReturning(group, balance.check(group.image(), 300 * SECOND), "t");
+    assertReturning(group, balance.check(group.image(), 305 * SECOND), "t", "u");
   }
 
   @Test
