@@ -9,6 +9,7 @@ import io.milena.common.notation.StartOffset;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -33,6 +34,9 @@ final class ConsumeLoop {
 
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(250);
 
+  /** Larger polls are written at once, because two of them might not fit into the heap. */
+  private static final int WRITE_BEHIND_BYTES_MAX = 8 * 1024 * 1024;
+
   /** Thrown when the reader of the output has closed the pipe. */
   static final class OutputClosedException extends RuntimeException {
 
@@ -52,6 +56,11 @@ final class ConsumeLoop {
   private final @Nullable Duration idleTimeout;
   private final boolean commits;
   private final Map<TopicPartition, OffsetAndMetadata> printed = new HashMap<>();
+  private final WriteBehind behind = new WriteBehind();
+
+  /** Only a reader without a group may poll during a write, because a member commits in a poll. */
+  private boolean mayWriteBehind;
+
   private long count;
   private long lastRecordNanos = System.nanoTime();
 
@@ -104,8 +113,13 @@ final class ConsumeLoop {
     }
     start.resolve(starts, ends, found).forEach(consumer::seek);
     lastRecordNanos = System.nanoTime();
-    while (wantsMore() && (isFollowing || !ReadPlan.isAtEnd(consumer, ends, timeout))) {
-      poll(topic);
+    mayWriteBehind = true;
+    try {
+      while (wantsMore() && (isFollowing || !ReadPlan.isAtEnd(consumer, ends, timeout))) {
+        poll(topic);
+      }
+    } finally {
+      behind.await();
     }
     return count;
   }
@@ -259,17 +273,38 @@ final class ConsumeLoop {
   }
 
   private void write(ConsumerRecords<byte[], byte[]> records) throws IOException {
-    try {
-      for (TopicPartition partition : records.partitions()) {
-        List<ConsumerRecord<byte[], byte[]>> all = records.records(partition);
-        int wanted = (int) Math.min(all.size(), countMax - count);
-        format.writeAll(all.subList(0, wanted), out);
-        if (wanted > 0) {
-          ConsumerRecord<byte[], byte[]> last = all.get(wanted - 1);
-          printed.put(partition, new OffsetAndMetadata(last.offset() + 1, last.leaderEpoch(), ""));
-          count += wanted;
-        }
+    List<ConsumerRecord<byte[], byte[]>> wanted = new ArrayList<>(records.count());
+    Map<TopicPartition, OffsetAndMetadata> next = new HashMap<>();
+    for (TopicPartition partition : records.partitions()) {
+      List<ConsumerRecord<byte[], byte[]>> all = records.records(partition);
+      int taken = (int) Math.min(all.size(), countMax - count);
+      if (taken > 0) {
+        wanted.addAll(all.subList(0, taken));
+        ConsumerRecord<byte[], byte[]> last = wanted.getLast();
+        next.put(partition, new OffsetAndMetadata(last.offset() + 1, last.leaderEpoch(), ""));
+        count += taken;
       }
+    }
+    if (mayWriteBehind && format.isExpensive() && isWorthAThread(wanted)) {
+      behind.start(() -> print(wanted));
+    } else {
+      behind.await();
+      print(wanted);
+      printed.putAll(next);
+    }
+  }
+
+  private static boolean isWorthAThread(List<ConsumerRecord<byte[], byte[]>> records) {
+    long bytes = 0;
+    for (ConsumerRecord<byte[], byte[]> each : records) {
+      bytes += (long) each.serializedKeySize() + each.serializedValueSize();
+    }
+    return records.size() >= DecodingFormat.PARALLEL_RECORDS_MIN && bytes <= WRITE_BEHIND_BYTES_MAX;
+  }
+
+  private void print(List<ConsumerRecord<byte[], byte[]>> records) throws IOException {
+    try {
+      format.writeAll(records, out);
       format.flush(out);
     } catch (IOException e) {
       if (OsError.of(e) == OsError.EPIPE) {

@@ -11,7 +11,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 record DecodingFormat(Decoding decoding, RecordFormat format) implements RecordFormat {
 
   /** Fewer records are decoded before other threads would have started. */
-  private static final int PARALLEL_RECORDS_MIN = 256;
+  static final int PARALLEL_RECORDS_MIN = 256;
 
   @Override
   public void write(ConsumerRecord<byte[], byte[]> record, OutputStream out) throws IOException {
@@ -19,9 +19,14 @@ record DecodingFormat(Decoding decoding, RecordFormat format) implements RecordF
   }
 
   @Override
+  public boolean isExpensive() {
+    return decoding.hasFoundSchema();
+  }
+
+  @Override
   public void writeAll(List<ConsumerRecord<byte[], byte[]>> records, OutputStream out)
       throws IOException {
-    if (records.size() < PARALLEL_RECORDS_MIN || !decoding.hasFoundSchema()) {
+    if (records.size() < PARALLEL_RECORDS_MIN || !isExpensive()) {
       RecordFormat.super.writeAll(records, out);
       return;
     }

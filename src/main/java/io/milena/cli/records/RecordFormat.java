@@ -31,6 +31,11 @@ interface RecordFormat {
     out.flush();
   }
 
+  /** Returns whether writing records takes longer than fetching them, as it does with a schema. */
+  default boolean isExpensive() {
+    return false;
+  }
+
   /** Returns a format that writes one line of JSON per record. */
   static RecordFormat json() {
     return (record, out) -> {

@@ -79,6 +79,11 @@ final class TransferProgress implements AutoCloseable {
       public void flush(OutputStream out) throws IOException {
         format.flush(out);
       }
+
+      @Override
+      public boolean isExpensive() {
+        return format.isExpensive();
+      }
     };
   }
 

@@ -1,0 +1,45 @@
+package io.milena.cli.records;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** Runs one write at a time on another thread, while its owner fetches the next records. */
+final class WriteBehind {
+
+  /** A write to the output. */
+  interface Write {
+    void run() throws IOException;
+  }
+
+  private CompletableFuture<Void> pending = CompletableFuture.completedFuture(null);
+
+  /** Starts a write after the previous one, whose failure it throws instead. */
+  void start(Write write) throws IOException {
+    await();
+    pending =
+        CompletableFuture.runAsync(
+            () -> {
+              try {
+                write.run();
+              } catch (IOException failure) {
+                throw new UncheckedIOException(failure);
+              }
+            },
+            task -> Thread.ofPlatform().name("write-behind").start(task));
+  }
+
+  /** Waits for the latest write, and throws its failure. */
+  void await() throws IOException {
+    try {
+      pending.join();
+    } catch (CompletionException failure) {
+      switch (failure.getCause()) {
+        case UncheckedIOException unwritten -> throw unwritten.getCause();
+        case RuntimeException other -> throw other;
+        case null, default -> throw failure;
+      }
+    }
+  }
+}
