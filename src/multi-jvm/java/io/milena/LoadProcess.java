@@ -40,6 +40,7 @@ public final class LoadProcess implements AutoCloseable {
                 System.getProperty("java.home") + "/bin/java",
                 "@config/cli-jvm.options",
                 "-Xmx512m",
+                "-XX:TieredStopAtLevel=4", // Without it, TLS reads at most 20 MB/s.
                 "-cp",
                 System.getProperty("java.class.path"),
                 main.getName()));
