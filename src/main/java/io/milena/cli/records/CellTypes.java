@@ -164,7 +164,7 @@ record CellTypes(
   private static String unrounded(String text) {
     if (ROUNDED.matcher(text).matches()) {
       throw new InputException(
-          "%s looks as if a spreadsheet has rounded it: format its column as a number or as text, and save the file again. If it is exact, write %s"
+          "%s may have been rounded by a spreadsheet: format its column as a number or as text, and save the file again. If it is exact, write %s"
               .formatted(Excerpts.quote(text), text.replace("E+", "e")));
     }
     return text;

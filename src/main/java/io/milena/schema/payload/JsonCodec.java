@@ -73,7 +73,7 @@ record JsonCodec(
   }
 
   private void check(String json) {
-    // Of a repeated field, a reader might take the value that was not validated.
+    // A reader might take the value of a repeated field that was not validated.
     JsonNode value = JsonPayload.read(json, ExactJson::uniqueTree);
     long begin = clock.monotonicNanos();
     long[] polls = {0};
