@@ -101,7 +101,10 @@ public final class LeaderBalance {
     long settlingNanos = settings.settling().toNanos();
     long catchUpNanos =
         Durations.toNanos(settings.settling().multipliedBy(CATCH_UP_SETTLINGS_MAX).toMillis());
-    long spreadNanos = Math.min(settlingNanos, SPREAD_NANOS_MAX);
+    // With a tolerated imbalance, the return of the first sets would keep the others from
+    // following.
+    long spreadNanos =
+        settings.imbalanceMaxPercent() > 0 ? 0 : Math.min(settlingNanos, SPREAD_NANOS_MAX);
     Map<Integer, List<ReplicaSetImage>> setsByLeader =
         image.replicaSets().values().stream()
             .sorted(Comparator.comparingInt(ReplicaSetImage::id))

@@ -116,6 +116,14 @@ class LeaderBalanceTest {
   }
 
   @Test
+  void setsReturnTogetherIfAnImbalanceIsTolerated() {
+    MetadataFixture group = outOfBalance();
+    LeaderBalance balance = balance(true, 10, 80);
+    assertReturning(group, balance.check(group.image(), 0));
+    assertReturning(group, balance.check(group.image(), 10 * SECOND), "t", "u");
+  }
+
+  @Test
   void skipsNodeWithinImbalanceThreshold() {
     MetadataFixture group = outOfBalance();
     claim(group, "u", 0);
