@@ -288,7 +288,9 @@ final class ConsumeLoop {
     if (mayWriteBehind && format.isExpensive() && isWorthAThread(wanted)) {
       behind.start(() -> print(wanted));
     } else {
-      behind.await();
+      if (behind.await()) {
+        lastRecordNanos = System.nanoTime(); // A slow reader of the output is not an idle topic.
+      }
       print(wanted);
       printed.putAll(next);
     }

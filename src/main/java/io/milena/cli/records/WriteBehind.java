@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 
 /** Runs one write at a time on another thread, while its owner fetches the next records. */
 final class WriteBehind {
@@ -13,7 +14,7 @@ final class WriteBehind {
     void run() throws IOException;
   }
 
-  private CompletableFuture<Void> pending = CompletableFuture.completedFuture(null);
+  private @Nullable CompletableFuture<Void> pending;
 
   /** Starts a write after the previous one, whose failure it throws instead. */
   void start(Write write) throws IOException {
@@ -30,10 +31,19 @@ final class WriteBehind {
             task -> Thread.ofPlatform().name("write-behind").start(task));
   }
 
-  /** Waits for the latest write, and throws its failure. */
-  void await() throws IOException {
+  /**
+   * Waits for the latest write, and throws its failure.
+   *
+   * @return whether a write has been started since the last call
+   */
+  boolean await() throws IOException {
+    if (pending == null) {
+      return false;
+    }
     try {
       pending.join();
+      pending = null;
+      return true;
     } catch (CompletionException failure) {
       switch (failure.getCause()) {
         case UncheckedIOException unwritten -> throw unwritten.getCause();

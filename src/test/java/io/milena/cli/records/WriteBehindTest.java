@@ -20,8 +20,9 @@ class WriteBehindTest {
     for (Integer number : numbers) {
       behind.start(() -> written.add(number));
     }
-    behind.await();
+    assertThat(behind.await()).isTrue();
     assertThat(written).isEqualTo(numbers);
+    assertThat(behind.await()).isFalse();
   }
 
   @Test
