@@ -43,11 +43,6 @@ record CellTypes(
   private static final Pattern GROUPED = Pattern.compile("[-+]?[1-9]\\d{0,2}(,\\d{3})++(\\.\\d*)?");
   private static final Pattern DECIMAL_COMMA =
       Pattern.compile("-?(0|[1-9]\\d{0,2}(\\.\\d{3})++|[1-9]\\d*+),\\d++");
-
-  /** How a spreadsheet saves a number with 12 or more digits, of which it keeps six. */
-  private static final Pattern ROUNDED =
-      Pattern.compile("-?\\d([.,]\\d{1,5})?E\\+(1[1-9]|[2-9]\\d)");
-
   private static final Pattern COUNT = Pattern.compile("-?\\d+");
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
@@ -116,6 +111,9 @@ record CellTypes(
         default -> null;
       };
     }
+    if (FieldExport.NUMBER.equals(mark) && FieldExport.resemblesRounded(cell)) {
+      return number(cell, false);
+    }
     if (!holdsTextAndOtherValues(type) || cell.equals(nullMarker)) {
       return json(cell, field);
     }
@@ -162,7 +160,7 @@ record CellTypes(
   }
 
   private static String unrounded(String text) {
-    if (ROUNDED.matcher(text).matches()) {
+    if (FieldExport.resemblesRounded(text)) {
       throw new InputException(
           "%s may have been rounded by a spreadsheet: format its column as a number or as text, and save the file again. If it is exact, write %s"
               .formatted(Excerpts.quote(text), text.replace("E+", "e")));

@@ -33,14 +33,19 @@ public final class FieldExport implements CsvExport {
 
   /**
    * The column with the types that do not show in the cells, as a JSON object by heading: {@link
-   * #NULL} for a null field, {@link #STRING} for text that is blank or {@link #resemblesJson}, the
-   * format of a key that is empty or not text, and under {@link #OTHER} the format of a value that
-   * has no fields, which is {@link #NULL} for a tombstone.
+   * #NULL} for a null field, {@link #STRING} for text that is blank or {@link #resemblesJson},
+   * {@link #NUMBER} for a number that {@link #resemblesRounded}, the format of a key that is empty
+   * or not text, and under {@link #OTHER} the format of a value that has no fields, which is {@link
+   * #NULL} for a tombstone.
    */
   public static final String TYPES = "_types";
 
   public static final String NULL = "null";
   public static final String STRING = "string";
+  public static final String NUMBER = "number";
+
+  private static final Pattern ROUNDED =
+      Pattern.compile("-?\\d([.,]\\d{1,5})?E\\+(1[1-9]|[2-9]\\d)");
 
   private static final Pattern JSON_LOOKALIKE =
       Pattern.compile(
@@ -104,6 +109,11 @@ public final class FieldExport implements CsvExport {
    */
   public static boolean resemblesJson(String cell) {
     return JSON_LOOKALIKE.matcher(cell).lookingAt();
+  }
+
+  /** Returns whether a cell has the form in which a spreadsheet saves 12 or more digits as six. */
+  public static boolean resemblesRounded(String cell) {
+    return cell.contains("E+") && ROUNDED.matcher(cell).matches();
   }
 
   @Override
@@ -250,6 +260,8 @@ public final class FieldExport implements CsvExport {
     String cell = cell(json);
     if (json != null && (cell == null || hidesString(json, cell))) {
       types.put(heading, cell == null ? NULL : STRING);
+    } else if (cell != null && resemblesRounded(cell)) {
+      types.put(heading, NUMBER);
     }
     return cell;
   }

@@ -364,6 +364,21 @@ class FilesTest {
   }
 
   @Test
+  void exportRestoresAnExponentButNotANumberThatASpreadsheetHasRounded() throws IOException {
+    String value = "{\"x\":1.5E+12,\"id\":123456789012}\n";
+    produce("-itext", value);
+    String export = consume("--csv-fields");
+
+    topic = newTopic();
+    produce("-icsv", export);
+    assertThat(consume()).isEqualTo(value);
+
+    String saved = file(".csv", export.replace("123456789012", "1.23457E+11").getBytes(UTF_8));
+    assertThat(run("produce", topic, "-icsv", saved)).isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("rounded by a spreadsheet");
+  }
+
+  @Test
   void mistypedColumnIsReported() throws IOException {
     produce("-itext", "{\"id\":1}\n{\"city\":null}\n");
 
