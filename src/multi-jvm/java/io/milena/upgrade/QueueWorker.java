@@ -17,10 +17,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * The only member of a share group. It fails if the brokers confirm the acceptance of a record
- * twice, because they have then lost the first one. Receiving a record after its confirmation
- * proves nothing: the previous release drops its locks in each leader epoch, so a second copy may
- * already be in the client's buffer. The acceptance of that copy is rejected.
+ * The only member of a share group. It fails if it receives a record again after the broker has
+ * confirmed its acceptance.
  */
 final class QueueWorker {
 
@@ -45,7 +43,9 @@ final class QueueWorker {
     while (true) {
       ConsumerRecords<String, String> records = consumer.poll(Duration.ofMillis(100));
       for (ConsumerRecord<String, String> record : records) {
-        received.add(AcknowledgedRecords.numberOf(record.value()));
+        long number = AcknowledgedRecords.numberOf(record.value());
+        assertThat(confirmed.contains(number)).as("%s was already accepted", record).isFalse();
+        received.add(number);
       }
       consumer
           .commitSync()
@@ -58,13 +58,9 @@ final class QueueWorker {
   }
 
   private void confirm(ConsumerRecords<String, String> records, TopicPartition partition) {
-    // One poll can return both copies, which share an acknowledgement.
-    List<Long> numbers =
-        records.records(partition).stream()
-            .map(record -> AcknowledgedRecords.numberOf(record.value()))
-            .toList();
-    assertThat(numbers).as("the accepted records of %s", partition).noneMatch(confirmed::contains);
-    confirmed.addAll(numbers);
+    for (ConsumerRecord<String, String> record : records.records(partition)) {
+      confirmed.add(AcknowledgedRecords.numberOf(record.value()));
+    }
   }
 
   /** Waits until the worker has received the records that a partition has acknowledged so far. */
