@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes one message as a {@code DynamicMessage} would, in half of the time.
+ * Encodes one message as a {@code DynamicMessage} would, without its tables and size passes.
  *
  * <p>A value is a {@code Long} with the bits of a number, a boolean or an enum constant, or a
  * {@code byte[]} with a string, bytes or an encoded message. A repeated field has a list of them.

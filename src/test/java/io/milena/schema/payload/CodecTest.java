@@ -90,6 +90,7 @@ class CodecTest {
     rejected(() -> codec.fromJson("{\"id\":1,\"tags\":{\"a\":[],\"a\":[]}}"), "'a' is given twice");
     rejected(() -> codec.fromJson("{\"id\":1,\"note\":\"\\ud83d\"}"), "$.note: unpaired surrogate");
     rejected(() -> codec.fromJson("{\"id\":1,\"tags\":{\"\\ude00\":[]}}"), "low surrogate");
+    rejected(() -> codec.fromJson("{\"id\":1,\"tags\":{\"a\\ud83d\":[]}}"), "surrogate");
   }
 
   @Test
