@@ -47,6 +47,16 @@ final class InputLines {
    * @throws CliException if the line is longer than {@link #LINE_MAX_BYTES}
    */
   byte @Nullable [] next() throws IOException {
+    int lineFeed = characters.indexOf('\n', next);
+    if (lineFeed < 0) {
+      return lineAcrossBuffers();
+    }
+    int from = next;
+    next = lineFeed + 1;
+    return withoutReturn(Arrays.copyOfRange(buffer, from, lineFeed));
+  }
+
+  private byte @Nullable [] lineAcrossBuffers() throws IOException {
     line.reset();
     while (true) {
       if (next == end) {
@@ -54,16 +64,13 @@ final class InputLines {
         end = in.read(buffer);
         if (end < 0) {
           end = 0;
+          characters = "";
           return line.size() == 0 ? null : line.toByteArray();
         }
         characters = new String(buffer, 0, end, StandardCharsets.ISO_8859_1);
       }
       int from = next;
       int terminator = characters.indexOf('\n', from);
-      if (terminator >= 0 && line.size() == 0) {
-        next = terminator + 1;
-        return withoutReturn(Arrays.copyOfRange(buffer, from, terminator));
-      }
       next = terminator < 0 ? end : terminator;
       line.write(buffer, from, next - from);
       if (line.size() > LINE_MAX_BYTES) {

@@ -25,7 +25,7 @@ final class TopicProducer implements AutoCloseable {
   static final int LONG_INPUT_BYTES = 1024 * 1024;
 
   /** The size of a request, which has one batch of each partition. Only five are in flight. */
-  private static final int REQUEST_BYTES = 512 * 1024;
+  private static final int REQUEST_BYTES = 1_000_000;
 
   /** Lets a batch fill even if its records are encoded first. */
   private static final int LONG_INPUT_LINGER_MS = 50;
@@ -65,8 +65,9 @@ final class TopicProducer implements AutoCloseable {
     }
     try {
       // A rejected batch could be overtaken, and the producer only estimates a compressed size.
-      int batchBytes =
-          Math.min(REQUEST_BYTES / client.partitionsFor(topic).size(), batchBytesMax(topic) / 2);
+      // Compression by the broker can add a little to random data.
+      int safeBytes = batchBytesMax(topic) / 10 * (isCompressed() ? 5 : 9);
+      int batchBytes = Math.min(REQUEST_BYTES / client.partitionsFor(topic).size(), safeBytes);
       if (batchBytes > DEFAULT_BATCH_BYTES) {
         Map<String, String> larger = new HashMap<>(settings);
         larger.put(ProducerConfig.BATCH_SIZE_CONFIG, Integer.toString(batchBytes));
@@ -80,6 +81,11 @@ final class TopicProducer implements AutoCloseable {
     } catch (CliException _) {
       // The user may not be allowed to see the topic's settings, and small batches work too.
     }
+  }
+
+  private boolean isCompressed() {
+    String name = ProducerConfig.COMPRESSION_TYPE_CONFIG;
+    return connection.userProperties().containsKey(name) || !"none".equals(settings.get(name));
   }
 
   /** Returns the topic's limit, or 0 if the cluster does not report it. */

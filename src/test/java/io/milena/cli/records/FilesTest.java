@@ -25,6 +25,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -98,6 +99,28 @@ class FilesTest {
             .toList();
     produce(options, String.join("\n", lines));
     assertThat(consume().lines()).containsExactlyElementsOf(lines);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"gzip", "snappy", "lz4", "zstd"})
+  void longInputOfRandomBytesFitsTheBatchLimitOfItsCompressedTopic(String codec)
+      throws IOException {
+    topic = "limited-" + NAMES.incrementAndGet();
+    String[] create = {
+      "topics",
+      "create",
+      topic,
+      "--config=max.message.bytes=100000",
+      "--config=compression.type=" + codec
+    };
+    assertThat(run(create)).isZero();
+    byte[] bytes = new byte[2 * TopicProducer.LONG_INPUT_BYTES];
+    new Random(1).nextBytes(bytes);
+    for (int i = 0; i < bytes.length; i++) {
+      bytes[i] = (byte) (i % 1024 == 1023 ? '\n' : bytes[i] == '\n' ? 0 : bytes[i]);
+    }
+    produce("--input text", bytes);
+    assertThat(records()).hasSize(bytes.length / 1024);
   }
 
   @Test
