@@ -6,6 +6,7 @@ import akka.http.javadsl.model.HttpResponse;
 import akka.util.ByteString;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -71,6 +72,12 @@ public final class NodeMetrics implements RequestMeter {
 
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+
+  private final Meter.MeterProvider<Timer> responseTimes =
+      Timer.builder("milena.http.requests")
+          .description("Time from an HTTP request to the start of its response")
+          .serviceLevelObjectives(LATENCY_BOUNDS)
+          .withRegistry(registry);
 
   // JvmGcMetrics is never closed, because it is needed for the lifetime of the process.
   @SuppressWarnings("resource")
@@ -200,13 +207,8 @@ public final class NodeMetrics implements RequestMeter {
 
   @Override
   public void recordResponse(String method, String pattern, int status, long elapsedNanos) {
-    Timer.builder("milena.http.requests")
-        .description("Time from an HTTP request to the start of its response")
-        .tag("method", method)
-        .tag("resource", pattern)
-        .tag("status", Integer.toString(status))
-        .serviceLevelObjectives(LATENCY_BOUNDS)
-        .register(registry)
+    responseTimes
+        .withTags("method", method, "resource", pattern, "status", Integer.toString(status))
         .record(elapsedNanos, TimeUnit.NANOSECONDS);
   }
 
