@@ -25,9 +25,7 @@ final class InputEntries implements Iterator<InputEntries.Entry> {
 
     /** Returns about the number of bytes that the entry holds. */
     default int sizeBytes() {
-      return this instanceof Valid(_, _, var record)
-          ? length(record.key()) + length(record.value())
-          : 0;
+      return this instanceof Valid(_, _, var record) ? TopicProducer.sizeBytes(record) : 0;
     }
 
     /** Returns the entry with its record serialized. Any thread may call this. */
@@ -43,10 +41,6 @@ final class InputEntries implements Iterator<InputEntries.Entry> {
           | IllegalArgumentException failure) {
         return new Invalid(line, text.get(), failure);
       }
-    }
-
-    private static int length(byte @Nullable [] bytes) {
-      return bytes == null ? 0 : bytes.length;
     }
   }
 

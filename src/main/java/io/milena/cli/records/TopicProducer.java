@@ -14,6 +14,8 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends records to one topic in order, and changes to larger batches once the input proves to be
@@ -32,10 +34,16 @@ final class TopicProducer implements AutoCloseable {
 
   private static final int DEFAULT_BATCH_BYTES = 16 * 1024;
 
+  /** No usable topic has a lower limit for a batch. */
+  private static final int SMALL_RECORD_BYTES = 512;
+
   private final Connection connection;
   private final Map<String, String> settings;
   private volatile KafkaProducer<byte[], byte[]> client;
   private long bytesUntilLong = LONG_INPUT_BYTES;
+
+  /** The size up to which a record is known to fit the topic. */
+  private int fittingBytes = SMALL_RECORD_BYTES;
 
   TopicProducer(Connection connection, Map<String, String> settings) {
     this.connection = connection;
@@ -48,14 +56,40 @@ final class TopicProducer implements AutoCloseable {
     return client;
   }
 
+  /**
+   * Sends a record. One that may be too large is sent alone, because Kafka's producer would let
+   * later records overtake it, or try to split it from its small neighbors until the timeout.
+   */
   void send(ProducerRecord<byte[], byte[]> record, Callback callback) {
+    int sizeBytes = sizeBytes(record);
+    boolean isAlone = sizeBytes > fittingBytes;
+    if (isAlone) {
+      client.flush();
+    }
     var _ = client.send(record, callback);
+    if (isAlone) {
+      client.flush();
+      fittingBytes = sizeBytes;
+    }
     if (bytesUntilLong > 0) {
-      bytesUntilLong -= record.value() == null ? 1 : record.value().length + 1;
+      bytesUntilLong -= sizeBytes + 1;
       if (bytesUntilLong <= 0) {
         enlargeBatches(record.topic());
       }
     }
+  }
+
+  /** Returns the size of a record's key, value and headers, without the overhead of the format. */
+  static int sizeBytes(ProducerRecord<byte[], byte[]> record) {
+    int bytes = length(record.key()) + length(record.value());
+    for (Header header : record.headers().toArray()) {
+      bytes += header.key().length() + length(header.value());
+    }
+    return bytes;
+  }
+
+  private static int length(byte @Nullable [] bytes) {
+    return bytes == null ? 0 : bytes.length;
   }
 
   private void enlargeBatches(String topic) {
@@ -67,6 +101,7 @@ final class TopicProducer implements AutoCloseable {
       // A rejected batch could be overtaken, and the producer only estimates a compressed size.
       // Compression by the broker can add a little to random data.
       int safeBytes = batchBytesMax(topic) / 10 * (isCompressed() ? 5 : 9);
+      fittingBytes = Math.max(fittingBytes, safeBytes);
       int batchBytes = Math.min(REQUEST_BYTES / client.partitionsFor(topic).size(), safeBytes);
       if (batchBytes > DEFAULT_BATCH_BYTES) {
         Map<String, String> larger = new HashMap<>(settings);

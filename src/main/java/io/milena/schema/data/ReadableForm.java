@@ -212,10 +212,10 @@ public final class ReadableForm {
           "%s (in whole %s)"
               .formatted(
                   switch (kind) {
-                    case DATE -> "a date such as \"2026-01-31\"";
+                    case DATE -> "a valid date such as \"2026-01-31\"";
                     case TIME -> "a time such as \"12:00:00\"";
-                    case INSTANT -> "a time with a zone such as \"2026-01-31T12:00:00Z\"";
-                    case LOCAL -> "a time without a zone such as \"2026-01-31T12:00:00\"";
+                    case INSTANT -> "a valid time with a zone such as \"2026-01-31T12:00:00Z\"";
+                    case LOCAL -> "a valid time without a zone such as \"2026-01-31T12:00:00\"";
                     case DURATION -> "a duration such as \"PT1M30S\"";
                   },
                   unit.toString().toLowerCase(Locale.ROOT));

@@ -250,7 +250,8 @@ final class ProtobufCheck {
 
   static InvalidPayloadException notATimestamp(String json) {
     return new InvalidPayloadException(
-        "a time with a zone such as \"2026-01-31T12:00:00Z\" expected, not " + Excerpts.of(json));
+        "a valid time with a zone such as \"2026-01-31T12:00:00Z\" expected, not "
+            + Excerpts.of(json));
   }
 
   private static boolean isWrapper(Descriptor type) {

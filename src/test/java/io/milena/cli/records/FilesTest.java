@@ -123,6 +123,27 @@ class FilesTest {
     assertThat(records()).hasSize(bytes.length / 1024);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1_000, 300_000})
+  void oversizedLineEndsTheInputWithItsNumber(int limitBytes) throws IOException {
+    topic = "limited-" + NAMES.incrementAndGet();
+    assertThat(run("topics", "create", topic, "--config=max.message.bytes=" + limitBytes)).isZero();
+    String lines = "a\n%s\nc\nd\n".formatted("x".repeat(limitBytes + 1));
+    assertThat(run("produce", topic, file(".txt", lines.getBytes(UTF_8))))
+        .isEqualTo(ExitCode.FAILURE);
+    assertThat(err.toString()).contains("line 2", "max.message.bytes");
+    assertThat(consume()).isEqualTo("a\n");
+  }
+
+  @Test
+  void documentWithRepeatedKeyFieldIsRejected() throws IOException {
+    String file = file(".json", "{\"id\":4,\"id\":5}".getBytes(UTF_8));
+    assertThat(run("produce", topic, "-idocuments", "--key-field=id", file))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("line 1", "ambiguous", "'id'");
+    assertThat(records()).isEmpty();
+  }
+
   @Test
   void compressedFileIsNotSentAsLines() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -452,7 +473,7 @@ class FilesTest {
     assertThat(err.toString())
         .contains(
             bad + ", line 4: ",
-            "$.day: a date such as \"2026-01-31\"",
+            "$.day: a valid date such as \"2026-01-31\"",
             "\n  2,b,2,01/02/2024\n",
             "The record before it was sent, and none after it.",
             "--start-line 4");

@@ -182,14 +182,14 @@ class ProtobufJsonTest {
           {"v":{"\\ude00":""}}                | low surrogate
           {"free":["\\ud83d"]}                | unpaired surrogate
           {"free":{"a":1,"a":2}}              | is given twice
-          {"at":"2026-02-30T00:00:00Z"}       | a time with a zone
-          {"at":"2026-31-01T00:00:00Z"}       | a time with a zone
-          {"at":"2026-01-01T25:61:00Z"}       | a time with a zone
-          {"at":"2026-01-01T00:00:00+99:99"}  | a time with a zone
-          {"at":"26-1-1T0:0:0Z"}              | a time with a zone
+          {"at":"2026-02-30T00:00:00Z"}       | a valid time with a zone
+          {"at":"2026-31-01T00:00:00Z"}       | a valid time with a zone
+          {"at":"2026-01-01T25:61:00Z"}       | a valid time with a zone
+          {"at":"2026-01-01T00:00:00+99:99"}  | a valid time with a zone
+          {"at":"26-1-1T0:0:0Z"}              | a valid time with a zone
           {"r":[null]}                        | cannot be null
           {"free":{"a":[9007199254740993]}}   | would be rounded
-          {"at":"2026-01-31 12:00:00"}        | a time with a zone
+          {"at":"2026-01-31 12:00:00"}        | a valid time with a zone
           {"r":"a"}                           | an array expected
           {"at":"2026-01-31T12:00:00.1234567891Z"} | more precise than a nanosecond
           """)

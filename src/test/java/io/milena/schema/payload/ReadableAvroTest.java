@@ -117,8 +117,8 @@ class ReadableAvroTest {
           decimal                     | 12.505                      | 2 after it
           optional decimal            | 123456789                   | 8 digits before the point
           decimal                     | "12,50"                     | a decimal number
-          int:date                    | "2026-02-30"                | a date such as
-          int:date                    | 3000000000                  | a date such as
+          int:date                    | "2026-02-30"                | a valid date such as
+          int:date                    | 3000000000                  | a valid date such as
           long:timestamp-millis       | "2026-01-31T12:00:00"       | with a zone
           long:timestamp-millis       | "2026-01-31T12:00:00.0001Z" | in whole millis
           long:timestamp-nanos        | "2300-01-01T00:00:00Z"      | with a zone
