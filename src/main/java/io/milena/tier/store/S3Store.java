@@ -137,7 +137,7 @@ final class S3Store implements ObjectStore {
           StoreFailures.runOn(
               Threads.perTask("tier-content"),
               () -> {
-                send(key, content);
+                sendUntilInterrupted(key, content);
                 return key;
               });
     } catch (IOException failure) {
@@ -148,6 +148,19 @@ final class S3Store implements ObjectStore {
         var _ = list(key + "/");
       }
       throw failure;
+    }
+  }
+
+  /**
+   * The JDK closes an interrupted TLS socket by writing an alert, which is interrupted too. If the
+   * send buffer is full, that recurses until the stack overflows, and only then closes the socket.
+   */
+  private void sendUntilInterrupted(String key, Content content) throws IOException {
+    try {
+      send(key, content);
+    } catch (StackOverflowError overflow) {
+      throw new StoreUnavailableException(
+          "the store has not read the upload within its timeout", overflow);
     }
   }
 
