@@ -37,6 +37,9 @@ final class TopicProducer implements AutoCloseable {
   /** No usable topic has a lower limit for a batch. */
   private static final int SMALL_RECORD_BYTES = 512;
 
+  /** A round trip takes about as long as sending this much, so many of them make an input long. */
+  private static final int ROUND_TRIP_BYTES = 32 * 1024;
+
   private final Connection connection;
   private final Map<String, String> settings;
   private volatile KafkaProducer<byte[], byte[]> client;
@@ -72,7 +75,7 @@ final class TopicProducer implements AutoCloseable {
       fittingBytes = sizeBytes;
     }
     if (bytesUntilLong > 0) {
-      bytesUntilLong -= sizeBytes + 1;
+      bytesUntilLong -= sizeBytes + (isAlone ? ROUND_TRIP_BYTES : 1);
       if (bytesUntilLong <= 0) {
         enlargeBatches(record.topic());
       }
@@ -93,17 +96,15 @@ final class TopicProducer implements AutoCloseable {
   }
 
   private void enlargeBatches(String topic) {
-    // A batch might not fit into the memory that the user has chosen.
-    if (connection.userProperties().containsKey(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
-      return;
-    }
     try {
       // A rejected batch could be overtaken, and the producer only estimates a compressed size.
       // Compression by the broker can add a little to random data.
       int safeBytes = batchBytesMax(topic) / 10 * (isCompressed() ? 5 : 9);
       fittingBytes = Math.max(fittingBytes, safeBytes);
       int batchBytes = Math.min(REQUEST_BYTES / client.partitionsFor(topic).size(), safeBytes);
-      if (batchBytes > DEFAULT_BATCH_BYTES) {
+      // A batch might not fit into the memory that the user has chosen.
+      if (batchBytes > DEFAULT_BATCH_BYTES
+          && !connection.userProperties().containsKey(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
         Map<String, String> larger = new HashMap<>(settings);
         larger.put(ProducerConfig.BATCH_SIZE_CONFIG, Integer.toString(batchBytes));
         larger.put(ProducerConfig.SEND_BUFFER_CONFIG, "-1"); // The kernel adapts the size.
